@@ -3,6 +3,7 @@ package dev.mqttdq.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.Programs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,8 +21,6 @@ import java.util.stream.Collectors;
 
 /** What a service says of itself in the course of an hour, for Prometheus to judge by the alert rules. */
 final class AlertStory {
-
-    static final Path PROMTOOL = Path.of("/usr/bin/promtool");
 
     private static final Path RULES = Path.of("grafana/alerts.yaml");
     private static final Pattern SCRAPED =
@@ -118,7 +117,7 @@ final class AlertStory {
 
     /** Has promtool judge a file of tests. */
     static void assertRules(Path test) throws IOException, InterruptedException {
-        Process promtool = new ProcessBuilder(PROMTOOL.toString(), "test", "rules", test.toString())
+        Process promtool = new ProcessBuilder(Programs.require("promtool").toString(), "test", "rules", test.toString())
                 .redirectErrorStream(true)
                 .start();
         String output = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

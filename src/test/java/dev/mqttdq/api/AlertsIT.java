@@ -8,9 +8,11 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Reaction;
 import dev.mqttdq.testkit.RemoteSide;
+import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ScriptedPeer;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttMessageType;
@@ -39,6 +41,7 @@ import org.springframework.context.ConfigurableApplicationContext;
  * meanwhile. Each look at it stands for five minutes. What takes a slow disk, or a quarter of an hour of somebody who hangs,
  * stands in {@code grafana/alerts.test.yaml} alone.
  */
+@RequiresPrograms({"promtool", "mosquitto"})
 class AlertsIT {
 
     private static final int NOT_AUTHORIZED = 0x87;
@@ -93,17 +96,17 @@ class AlertsIT {
 
     @BeforeEach
     void mount() throws Exception {
-        assumeTrue(Files.isExecutable(AlertStory.PROMTOOL), "no promtool");
+
         volume = Files.createDirectory(directory.resolve("volume"));
         assumeTrue(
-                run("mount", "-t", "tmpfs", "-o", "size=256m", "tmpfs", volume.toString()) == 0,
+                Programs.succeeds("mount", "-t", "tmpfs", "-o", "size=256m", "tmpfs", volume.toString()),
                 "cannot mount a tmpfs here");
     }
 
     @AfterEach
     void unmount() throws Exception {
         strict.close();
-        run("umount", volume.toString());
+        Programs.succeeds("umount", volume.toString());
     }
 
     @Test
@@ -251,9 +254,5 @@ class AlertsIT {
                 .password("wrong".getBytes(StandardCharsets.UTF_8))));
         clients.forEach(WireClient::next);
         clients.forEach(WireClient::close);
-    }
-
-    private static int run(String... command) throws IOException, InterruptedException {
-        return new ProcessBuilder(command).redirectErrorStream(true).start().waitFor();
     }
 }

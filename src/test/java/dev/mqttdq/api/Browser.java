@@ -1,8 +1,8 @@
 package dev.mqttdq.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mqttdq.testkit.Programs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -27,9 +27,13 @@ final class Browser {
 
     /** Needs Chromium, Node.js and {@code npm ci} in {@code src/test/ui}; skips the tests where one is missing. */
     static void assumeThere() {
-        String chromium = System.getenv().getOrDefault("CHROMIUM", "/usr/bin/chromium");
-        assumeTrue(Files.isExecutable(Path.of(chromium)), "no Chromium");
-        assumeTrue(Files.isDirectory(SCRIPTS.resolve("node_modules/playwright-core")), "no playwright-core");
+        chromium();
+        Programs.require("node");
+        Programs.assumeInstalled(Files.isDirectory(SCRIPTS.resolve("node_modules/playwright-core")), "playwright-core");
+    }
+
+    private static Path chromium() {
+        return Programs.require(System.getenv().getOrDefault("CHROMIUM", "chromium"));
     }
 
     /**
@@ -38,11 +42,12 @@ final class Browser {
      * @param stage sets up what the script asks for by name, and tells it something about that
      */
     static void run(String script, int port, UnaryOperator<String> stage) throws IOException, InterruptedException {
-        Process browser = new ProcessBuilder(
+        ProcessBuilder node = new ProcessBuilder(
                         "node", script, "http://localhost:" + port, ApiTest.USER, ApiTest.PASSWORD, PICTURES.toString())
                 .directory(SCRIPTS.toFile())
-                .redirectErrorStream(true)
-                .start();
+                .redirectErrorStream(true);
+        node.environment().put("CHROMIUM", chromium().toString());
+        Process browser = node.start();
         List<String> said = new ArrayList<>();
         try (BufferedReader lines = browser.inputReader(StandardCharsets.UTF_8);
                 Writer answers = browser.outputWriter(StandardCharsets.UTF_8)) {

@@ -1,9 +1,9 @@
 package dev.mqttdq.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.mqttdq.MqttDqApplication;
+import dev.mqttdq.testkit.RequiresPrograms;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,6 +25,7 @@ import org.springframework.context.ConfigurableApplicationContext;
  * document that only set variables. A {@code .curlrc} alone leads the ports of the documents to those of the test, and makes an
  * error of each answer from 400 on.
  */
+@RequiresPrograms({"bash", "curl", "jq"})
 class DocumentedCommandsIT {
 
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```\\w*\\n(.*?)^```$");
@@ -73,7 +74,7 @@ class DocumentedCommandsIT {
     @ParameterizedTest(name = "{0}")
     @MethodSource
     void work(Commands commands) throws Exception {
-        assumeThat(Path.of("/bin/bash")).exists();
+
         Path output = directory.resolve("output");
         ProcessBuilder shell = new ProcessBuilder("bash", "-e", "-c", commands.script)
                 .directory(directory.toFile())

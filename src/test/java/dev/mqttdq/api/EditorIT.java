@@ -1,10 +1,10 @@
 package dev.mqttdq.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mqttdq.MqttDqApplication;
 import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.RequiresPrograms;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
@@ -19,6 +19,7 @@ import org.springframework.context.ConfigurableApplicationContext;
  * The first run and the editor in a real browser, against the whole service and its file. The first bridge has two brokers, the
  * later ones have no remote.
  */
+@RequiresPrograms("mosquitto")
 class EditorIT {
 
     private static final String FILE = """
@@ -42,7 +43,6 @@ class EditorIT {
     @BeforeAll
     static void browserIsThere() {
         Browser.assumeThere();
-        assumeTrue(Mosquitto.available(), "no mosquitto");
     }
 
     @Test

@@ -2,8 +2,8 @@ package dev.mqttdq.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mqttdq.testkit.Programs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -78,7 +78,7 @@ class MonitoringFilesIT {
 
     @Test
     void alertRulesFireWhenTheyShould() throws Exception {
-        assumeTrue(Files.isExecutable(AlertStory.PROMTOOL), "no promtool");
+        Programs.require("promtool");
 
         AlertStory.assertRules(FOLDER.resolve("alerts.test.yaml"));
     }

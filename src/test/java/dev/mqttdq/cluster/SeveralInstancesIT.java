@@ -7,6 +7,7 @@ import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.testkit.BridgeStats;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ import tools.jackson.databind.JsonNode;
  * Three instances that know each other by a list and share one subscription at one broker. The last one has a process of its own, to
  * be frozen and killed.
  */
+@RequiresPrograms("mosquitto")
 class SeveralInstancesIT {
 
     private static final int NODES = 3;

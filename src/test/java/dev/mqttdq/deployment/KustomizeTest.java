@@ -2,41 +2,31 @@ package dev.mqttdq.deployment;
 
 import static dev.mqttdq.deployment.Manifest.at;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.marcnuri.helm.Helm;
 import dev.mqttdq.cli.CommandLine;
+import dev.mqttdq.testkit.RequiresPrograms;
 import java.io.ByteArrayOutputStream;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code kubectl kustomize} makes of the base and of the example; skipped where there is no kubectl. */
+@RequiresPrograms("kubectl")
 class KustomizeTest {
 
     private static final Path BASE = Path.of("k8s", "base");
     private static final Path REPLICAS = Path.of("k8s", "overlays", "replicas");
     private static final Path QUEUES = Path.of("k8s", "overlays", "queues");
     private static final Path EXAMPLE = Path.of("k8s", "overlays", "example");
-
-    @BeforeAll
-    static void needsKubectl() {
-        assumeTrue(
-                Arrays.stream(System.getenv("PATH").split(File.pathSeparator))
-                        .anyMatch(directory -> Files.isExecutable(Path.of(directory, "kubectl"))),
-                "kubectl is not installed");
-    }
 
     @Test
     void theBaseStaysInItsNamespace() throws Exception {

@@ -1,8 +1,8 @@
 package dev.mqttdq.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mqttdq.testkit.Programs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 class ServiceUnitTest {
 
     private static final Path UNIT = Path.of("systemd", "mqtt-dq.service");
-    private static final Path ANALYZE = Path.of("/usr/bin/systemd-analyze");
 
     @Test
     void anOrderlyStopIsNoFailureAndBeingOutOfMemoryIs() throws IOException {
@@ -25,7 +24,6 @@ class ServiceUnitTest {
 
     @Test
     void systemdUnderstandsItAndFindsItWellEnclosed() throws Exception {
-        assumeTrue(Files.isExecutable(ANALYZE), "no systemd");
 
         assertThat(analyze("verify", "--man=no")).isEmpty();
         // Of 100, where a service without any of it has 96.
@@ -33,7 +31,8 @@ class ServiceUnitTest {
     }
 
     private static String analyze(String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of(ANALYZE.toString()));
+        List<String> command =
+                new ArrayList<>(List.of(Programs.require("systemd-analyze").toString()));
         command.addAll(List.of(arguments));
         command.add(UNIT.toString());
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

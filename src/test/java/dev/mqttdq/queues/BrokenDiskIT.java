@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.QueueConsumer;
 import dev.mqttdq.testkit.QueueCounts;
+import dev.mqttdq.testkit.RequiresPrograms;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -24,6 +26,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The disk fails one queue: the others go on, and what was not stored stays at the local broker. */
+@RequiresPrograms("mosquitto")
 class BrokenDiskIT {
 
     private static final int MESSAGES = 200;
@@ -91,7 +94,7 @@ class BrokenDiskIT {
         for (Path segment : segments(filesOf("damaged"))) {
             Files.write(segment, new byte[(int) Files.size(segment)]);
         }
-        boolean mounted = run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", volume.toString()) == 0;
+        boolean mounted = Programs.succeeds("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", volume.toString());
         try {
             node.startAgain();
 
@@ -124,7 +127,7 @@ class BrokenDiskIT {
         } finally {
             node.close();
             if (mounted) {
-                run("umount", volume.toString());
+                Programs.succeeds("umount", volume.toString());
             }
         }
     }
@@ -138,10 +141,6 @@ class BrokenDiskIT {
         } catch (IOException e) {
             assertThat(e).hasMessageContaining("No space left");
         }
-    }
-
-    private static int run(String... command) throws IOException, InterruptedException {
-        return new ProcessBuilder(command).redirectErrorStream(true).start().waitFor();
     }
 
     private static List<Path> segments(Path files) throws IOException {

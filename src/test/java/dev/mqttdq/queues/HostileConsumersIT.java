@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.QueueConsumer;
+import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that mean no good, against a service with little memory: it stays well, and honest consumers go on. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@RequiresPrograms("mosquitto")
 class HostileConsumersIT {
 
     private static final int HEAP_MEGABYTES = 128;

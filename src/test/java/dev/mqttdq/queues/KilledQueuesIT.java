@@ -8,6 +8,7 @@ import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.QueueConsumer;
 import dev.mqttdq.testkit.QueueCounts;
+import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What message queues hold after a SIGKILL: several in different states, and one kill for all of them. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@RequiresPrograms("mosquitto")
 class KilledQueuesIT {
 
     private Mosquitto local;

@@ -11,6 +11,7 @@ import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.QueueConsumer;
 import dev.mqttdq.testkit.QueueCounts;
+import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * speaks TLS, with a certificate that nobody has heard of; it alone has a process of its own, to be killed.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@RequiresPrograms("mosquitto")
 class OneQueueIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.TestBroker;
 import java.io.IOException;
@@ -34,7 +35,7 @@ class SlowOpeningIT {
         }
         Path file = onlySegment();
         Path kept = Files.move(file, directory.resolve("kept"));
-        assumeTrue(new ProcessBuilder("mkfifo", file.toString()).start().waitFor() == 0, "cannot make a pipe here");
+        assumeTrue(Programs.succeeds("mkfifo", file.toString()), "cannot make a pipe here");
 
         try (QueueService service = QueueService.start(directory, local, "")) {
             service.await("other", QueueStats::localConnected);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mqttdq.testkit.Programs;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -34,13 +35,13 @@ class FullDiskIT {
     @BeforeEach
     void mount() throws Exception {
         assumeTrue(
-                run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", mountPoint.toString()) == 0,
+                Programs.succeeds("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", mountPoint.toString()),
                 "cannot mount a tmpfs here");
     }
 
     @AfterEach
     void unmount() throws Exception {
-        run("umount", mountPoint.toString());
+        Programs.succeeds("umount", mountPoint.toString());
     }
 
     @Test
@@ -128,9 +129,5 @@ class FullDiskIT {
         } catch (IOException e) {
             assertThat(e).hasMessageContaining("No space left");
         }
-    }
-
-    private static int run(String... command) throws IOException, InterruptedException {
-        return new ProcessBuilder(command).redirectErrorStream(true).start().waitFor();
     }
 }

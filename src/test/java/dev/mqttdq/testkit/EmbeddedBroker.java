@@ -51,6 +51,7 @@ public final class EmbeddedBroker implements TestBroker {
                 .withDataFolder(directory.resolve("data"))
                 .withExtensionsFolder(directory.resolve("extensions"))
                 .build();
+        Ports.awaitFree(port);
         starting.start().join();
         broker = starting;
     }

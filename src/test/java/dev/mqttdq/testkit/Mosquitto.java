@@ -1,20 +1,15 @@
 package dev.mqttdq.testkit;
 
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Mosquitto implements TestBroker {
 
+    private final Path program = Programs.require("mosquitto");
     private final TemporaryDirectory directory = new TemporaryDirectory("mosquitto");
     private final int port;
     private final int tlsPort;
@@ -54,7 +50,7 @@ public final class Mosquitto implements TestBroker {
 
     /** Whether mosquitto is installed here. */
     public static boolean available() {
-        return find("mosquitto").isPresent();
+        return Programs.find("mosquitto").isPresent();
     }
 
     private List<String> lines(Builder builder) {
@@ -97,7 +93,7 @@ public final class Mosquitto implements TestBroker {
 
     private Path passwordFile(List<String> passwords) {
         Path file = directory.write("passwords", String.join("\n", passwords) + "\n");
-        String tool = find("mosquitto_passwd").orElseThrow();
+        String tool = Programs.require("mosquitto_passwd").toString();
         try {
             // Replaces the plain passwords of the file by hashes.
             Process hashing =
@@ -127,7 +123,7 @@ public final class Mosquitto implements TestBroker {
             return;
         }
         try {
-            Process started = new ProcessBuilder(find("mosquitto").orElseThrow(), "-c", config.toString())
+            Process started = new ProcessBuilder(program.toString(), "-c", config.toString())
                     .redirectErrorStream(true)
                     .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                     .start();
@@ -201,18 +197,6 @@ public final class Mosquitto implements TestBroker {
         return Objects.requireNonNull(process, "mosquitto is not running");
     }
 
-    /** Debian puts the broker where only root's search path leads. */
-    static Optional<String> find(String program) {
-        Stream<String> directories = Stream.concat(
-                Arrays.stream(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator)),
-                Stream.of("/usr/sbin", "/usr/local/sbin", "/opt/homebrew/sbin"));
-        return directories
-                .map(directory -> Path.of(directory, program))
-                .filter(Files::isExecutable)
-                .map(Path::toString)
-                .findFirst();
-    }
-
     /** What a broker is started with; the default accepts anybody, keeps nothing on disk and drops nothing. */
     public static final class Builder {
 
@@ -270,7 +254,7 @@ public final class Mosquitto implements TestBroker {
 
         /** Not started yet; without mosquitto the test ends here as skipped. */
         public Mosquitto build() {
-            assumeThat(available()).as("mosquitto is installed").isTrue();
+
             return new Mosquitto(this);
         }
     }

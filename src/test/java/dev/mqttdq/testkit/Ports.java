@@ -1,5 +1,7 @@
 package dev.mqttdq.testkit;
 
+import static org.awaitility.Awaitility.await;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -7,10 +9,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,30 +38,40 @@ public final class Ports {
 
     /** A port that nobody listens on now. */
     public static int free() {
-        return free(1).get(0);
+        for (int tried = 0; tried < RANGE; tried++) {
+            int port = FIRST + Math.floorMod(NEXT.getAndIncrement(), RANGE);
+            if (isFree(port)) {
+                return port;
+            }
+        }
+        throw new IllegalStateException("all " + RANGE + " ports from " + FIRST + " are in use");
     }
 
     /** Several free ports, all different. */
     public static List<Integer> free(int count) {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            for (int i = 0; i < count; i++) {
-                sockets.add(open());
-            }
-            return sockets.stream().map(ServerSocket::getLocalPort).toList();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        } finally {
-            sockets.forEach(Ports::close);
+        return Stream.generate(Ports::free).limit(count).toList();
+    }
+
+    /**
+     * Waits until a server can listen on this port again. A closed socket lives on until its selector has run, or until a child
+     * process that another test was starting has closed its inherited copy.
+     */
+    public static void awaitFree(int port) {
+        if (!isFree(port)) {
+            await("port " + port + " is free").until(() -> isFree(port));
         }
     }
 
-    private static ServerSocket open() throws IOException {
-        while (true) {
-            ServerSocket socket = listen(FIRST + Math.floorMod(NEXT.getAndIncrement(), RANGE));
-            if (socket != null) {
-                return socket;
-            }
+    /** Binds without listening: an inherited copy of a listening probe would block the server that gets the port. */
+    private static boolean isFree(int port) {
+        try (Socket probe = new Socket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            return true;
+        } catch (BindException e) {
+            return false;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -93,14 +105,6 @@ public final class Ports {
             return true;
         } catch (IOException e) {
             return false;
-        }
-    }
-
-    private static void close(ServerSocket socket) {
-        try {
-            socket.close();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 }

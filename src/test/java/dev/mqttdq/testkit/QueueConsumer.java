@@ -35,7 +35,8 @@ public final class QueueConsumer implements AutoCloseable {
     public static QueueConsumer start(int port, String version, String topic, String... options) {
         try {
             Path output = Files.createTempFile("mosquitto_sub", ".out");
-            List<String> command = new ArrayList<>(List.of("mosquitto_sub", "-p", Integer.toString(port)));
+            List<String> command = new ArrayList<>(
+                    List.of(Programs.require("mosquitto_sub").toString(), "-p", Integer.toString(port)));
             command.addAll(List.of("-V", version, "-q", "1", "-t", topic, "-i", "sub-" + UUID.randomUUID()));
             command.addAll(List.of("-F", "%t %p"));
             command.addAll(List.of(options));

@@ -1,14 +1,12 @@
 package dev.mqttdq.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 
 /** A proxy as people run it, with the login {@code user} and {@code secret}. Where it is not installed the test is skipped. */
 public final class RealProxy implements AutoCloseable {
@@ -49,10 +47,9 @@ public final class RealProxy implements AutoCloseable {
     }
 
     private static Process run(String program, String... arguments) {
-        Optional<String> found = Mosquitto.find(program);
-        assumeThat(found).as(program + " is installed").isPresent();
+
         String[] command = new String[arguments.length + 1];
-        command[0] = found.orElseThrow();
+        command[0] = Programs.require(program).toString();
         System.arraycopy(arguments, 0, command, 1, arguments.length);
         try {
             return new ProcessBuilder(command)

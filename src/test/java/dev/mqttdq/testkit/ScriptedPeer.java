@@ -177,6 +177,7 @@ public final class ScriptedPeer implements AutoCloseable {
     /** Ends a {@link #refuse}. */
     public void listen() {
         if (server == null) {
+            Ports.awaitFree(port);
             server = new ServerBootstrap()
                     .group(thread)
                     .channel(NioServerSocketChannel.class)

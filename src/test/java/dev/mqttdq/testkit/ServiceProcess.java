@@ -314,6 +314,12 @@ public final class ServiceProcess implements AutoCloseable {
             return this;
         }
 
+        /** Runs the jar of one of the {@link Releases}. */
+        public Builder release(String commit) {
+            jar = Releases.jar(commit).toString();
+            return this;
+        }
+
         /** Starts a process; {@link ServiceProcess#awaitReady} waits until it works. */
         public ServiceProcess start() {
             List<String> arguments = properties.entrySet().stream()

@@ -45,7 +45,7 @@ final class Signals {
 
     private static void send(String signal, Process process) {
         try {
-            Process kill = new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid()))
+            Process kill = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + process.pid())
                     .inheritIO()
                     .start();
             if (await(kill) != 0) {

@@ -115,6 +115,7 @@ public final class TcpProxy implements AutoCloseable {
                 return;
             }
             try {
+                Ports.awaitFree(port);
                 ServerSocket opened = new ServerSocket();
                 opened.setReuseAddress(true);
                 opened.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));

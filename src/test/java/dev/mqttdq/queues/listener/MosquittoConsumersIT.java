@@ -1,10 +1,9 @@
 package dev.mqttdq.queues.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.RequiresPrograms;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,24 +13,19 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The clients that come with mosquitto, as users have them. */
+@RequiresPrograms({"mosquitto_sub", "mosquitto_pub"})
 class MosquittoConsumersIT {
 
     private final ListenerFixture fixture = ListenerFixture.started();
 
     @TempDir
     private Path directory;
-
-    @BeforeEach
-    void needsMosquitto() {
-        assumeThat(Mosquitto.available()).as("mosquitto is installed").isTrue();
-    }
 
     @AfterEach
     void close() {
