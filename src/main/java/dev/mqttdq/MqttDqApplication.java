@@ -1,7 +1,7 @@
 package dev.mqttdq;
 
 import dev.mqttdq.cli.CommandLine;
-import dev.mqttdq.config.SecretFiles;
+import dev.mqttdq.config.source.SecretFiles;
 import java.security.Security;
 import java.util.function.LongSupplier;
 import org.springframework.boot.SpringApplication;

@@ -62,7 +62,7 @@ class ArchitectureTest {
     @SuppressWarnings("ImmutableEnumChecker") // The functions hold nothing.
     enum Rule {
         PACKAGES_HAVE_NO_CYCLES(
-                root -> slices().matching(root + ".(*)..").should().beFreeOfCycles()),
+                root -> slices().matching(root + ".(**)").should().beFreeOfCycles()),
         PACKAGES_IMPORT_LOWER_ONES_ONLY(ArchitectureTest::levels),
         NOBODY_IMPORTS_THE_API(root -> onlyIn(root + ".api..", root + ".api..")),
         NOBODY_IMPORTS_THE_ROOT(root -> onlyIn(root, root)),

@@ -23,20 +23,20 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** What the REST API answers when it cannot do what it was asked to. */
 @RestControllerAdvice
-class ApiErrors {
+public class ApiErrors {
 
     private static final Logger log = LoggerFactory.getLogger(ApiErrors.class);
 
-    static ResponseEntity<ObjectNode> answer(HttpStatus status, @Nullable String message) {
+    public static ResponseEntity<ObjectNode> answer(HttpStatus status, @Nullable String message) {
         return answer(status, status.name(), message);
     }
 
-    static ResponseEntity<ObjectNode> answer(HttpStatus status, String code, @Nullable String message) {
+    public static ResponseEntity<ObjectNode> answer(HttpStatus status, String code, @Nullable String message) {
         return PluginApi.json(status, body(code, message));
     }
 
     /** The same before a request has come to a controller. */
-    static void write(HttpServletResponse response, HttpStatus status, String message) {
+    public static void write(HttpServletResponse response, HttpStatus status, String message) {
         response.setStatus(status.value());
         response.addHeader(HttpHeaders.CONTENT_TYPE, PluginApi.JSON);
         try {
@@ -52,7 +52,7 @@ class ApiErrors {
     }
 
     /** Names each problem, never with a secret. */
-    static ResponseEntity<ObjectNode> answer(InvalidConfigurationException invalid, String message) {
+    public static ResponseEntity<ObjectNode> answer(InvalidConfigurationException invalid, String message) {
         HttpStatus status = HttpStatus.BAD_REQUEST;
         return PluginApi.json(status, body(status.name(), message).putPOJO("problems", invalid.problems()));
     }

@@ -1,13 +1,13 @@
 package dev.mqttdq.api;
 
-import dev.mqttdq.config.ConfigurationService;
 import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.reload.ConfigurationService;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /** Where the state of the configuration comes from. Any thread may ask; nothing here waits. */
 @FunctionalInterface
-interface ConfigurationStates {
+public interface ConfigurationStates {
 
     /** The configuration in force and how it came about. */
     ConfigurationState current();

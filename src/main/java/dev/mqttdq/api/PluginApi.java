@@ -12,33 +12,34 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /** What all endpoints of the REST API have in common. */
-final class PluginApi {
+public final class PluginApi {
 
-    static final String PLUGIN = "emqx_bridge_mqtt_dq";
+    public static final String PLUGIN = "emqx_bridge_mqtt_dq";
 
-    static final String BASE = "/api/v5/plugin_api/" + PLUGIN;
+    public static final String ROOT = "/api/v5";
+    public static final String BASE = ROOT + "/plugin_api/" + PLUGIN;
 
-    static final String JSON = "application/json; charset=utf-8";
+    public static final String JSON = "application/json; charset=utf-8";
 
     private PluginApi() {}
 
-    static <T> ResponseEntity<T> json(T body) {
+    public static <T> ResponseEntity<T> json(T body) {
         return json(HttpStatus.OK, body);
     }
 
-    static <T> ResponseEntity<T> json(HttpStatus status, T body) {
+    public static <T> ResponseEntity<T> json(HttpStatus status, T body) {
         return ResponseEntity.status(status)
                 .header(HttpHeaders.CONTENT_TYPE, JSON)
                 .body(body);
     }
 
     /** Fields come in the order in which they are put. */
-    static ObjectNode object() {
+    public static ObjectNode object() {
         return JsonNodeFactory.instance.objectNode();
     }
 
     /** How complete the answers of the nodes are. */
-    static ObjectNode cluster(ClusterView view) {
+    public static ObjectNode cluster(ClusterView view) {
         return object().put("complete", view.complete())
                 .putPOJO(
                         "responded_nodes",
@@ -48,7 +49,7 @@ final class PluginApi {
     }
 
     /** What is wrong with a configuration, one line each. */
-    static List<String> problems(Reload reload) {
+    public static List<String> problems(Reload reload) {
         return reload.problems().stream().map(Problem::toString).toList();
     }
 }

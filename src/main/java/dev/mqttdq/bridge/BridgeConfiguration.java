@@ -1,6 +1,6 @@
 package dev.mqttdq.bridge;
 
-import dev.mqttdq.config.ConfigurationService;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;

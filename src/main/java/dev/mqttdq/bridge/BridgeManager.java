@@ -1,9 +1,9 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.ConfigurationDiff;
-import dev.mqttdq.config.ConfigurationService;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.reload.ConfigurationDiff;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;

@@ -2,11 +2,11 @@ package dev.mqttdq.bridge;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.ConfigurationDiff;
-import dev.mqttdq.config.ConfigurationListener;
-import dev.mqttdq.config.ConfigurationService;
 import dev.mqttdq.config.Profile;
 import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.config.reload.ConfigurationDiff;
+import dev.mqttdq.config.reload.ConfigurationListener;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.MessageProperties;

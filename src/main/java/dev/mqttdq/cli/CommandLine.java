@@ -2,10 +2,10 @@ package dev.mqttdq.cli;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.ConfigurationLoader;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Route;
+import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.message.NearestName;
 import dev.mqttdq.message.Printable;
 import java.io.BufferedReader;

@@ -2,8 +2,8 @@ package dev.mqttdq.cluster;
 
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.config.ClusterSettings;
-import dev.mqttdq.config.ConfigurationService;
 import dev.mqttdq.config.Secret;
+import dev.mqttdq.config.reload.ConfigurationService;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.InstantSource;
 import java.util.Objects;

@@ -1,9 +1,9 @@
 package dev.mqttdq.cluster;
 
 import dev.mqttdq.config.ClusterSettings;
-import dev.mqttdq.config.EffectiveConfiguration;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.ServerAddress;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.BridgeMessage;

@@ -19,9 +19,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record AccessSettings(
         @Nullable Path usernameFile,
         @Nullable Path passwordFile,
-        @Setting.Quiet @DefaultValue("tcp") Transport transport,
+        @Quiet @DefaultValue("tcp") Transport transport,
 
-        @Setting.Quiet
+        @Quiet
         @DefaultValue("/mqtt")
         @Pattern(regexp = PATH, message = "must be the path of a URL, with a '/' before it")
         String path,

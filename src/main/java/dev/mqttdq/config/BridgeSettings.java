@@ -52,7 +52,7 @@ public record BridgeSettings(
         String name,
         @DefaultValue("true") boolean enable,
         @Nullable String renamedFrom,
-        @Setting.Quiet @DefaultValue(BrokerSettings.LOCAL) BrokerSettings source,
+        @Quiet @DefaultValue(BrokerSettings.LOCAL) BrokerSettings source,
         BrokerSettings remote,
         @DefaultValue("v4") ProtocolVersion protoVer,
         @DefaultValue("emqx-dq-<name>-") String clientidPrefix,
@@ -64,20 +64,20 @@ public record BridgeSettings(
         @DefaultValue("4") @Min(1) int bufferPoolSize,
         TopicFilters filterTopic,
         @Nullable TopicFilters excludeTopic,
-        @Setting.Live @Nullable TopicPrefix stripPrefix,
-        @Setting.Live TopicTemplate remoteTopic,
+        @Live @Nullable TopicPrefix stripPrefix,
+        @Live TopicTemplate remoteTopic,
 
-        @Setting.Live @Name("enqueue_timeout_ms") @DefaultValue("5000") @Min(1)
+        @Live @Name("enqueue_timeout_ms") @DefaultValue("5000") @Min(1)
         Duration enqueueTimeout,
 
         @DefaultValue("32") @Min(1) @Max(65_535) int maxInflight,
-        @Setting.Live @DefaultValue("${qos}") QosRule remoteQos,
-        @Setting.Live @DefaultValue("${retain}") RetainRule remoteRetain,
-        @Setting.Live @DefaultValue("-1") @Min(-1) int maxPublishRetries,
+        @Live @DefaultValue("${qos}") QosRule remoteQos,
+        @Live @DefaultValue("${retain}") RetainRule remoteRetain,
+        @Live @DefaultValue("-1") @Min(-1) int maxPublishRetries,
         @Name("ack_timeout_s") @DefaultValue("30") @Min(1) Duration ackTimeout,
-        @Setting.Live @DefaultValue("0") @Min(0) int maxPublishRate,
+        @Live @DefaultValue("0") @Min(0) int maxPublishRate,
 
-        @Setting.Live @Name("topic_interval_ms") @DefaultValue("0") @Min(0)
+        @Live @Name("topic_interval_ms") @DefaultValue("0") @Min(0)
         Duration topicInterval,
 
         @DefaultValue("0") @Min(0) @Max(1_000) int maxHops,
@@ -106,7 +106,7 @@ public record BridgeSettings(
         public static final QosRule KEEP = new QosRule(Qos.AT_MOST_ONCE, Qos.EXACTLY_ONCE);
 
         /** The message's own, but not exactly once. */
-        static final QosRule AT_MOST_1 = new QosRule(Qos.AT_MOST_ONCE, Qos.AT_LEAST_ONCE);
+        public static final QosRule AT_MOST_1 = new QosRule(Qos.AT_MOST_ONCE, Qos.AT_LEAST_ONCE);
 
         /** Always this one. */
         public QosRule(Qos fixed) {

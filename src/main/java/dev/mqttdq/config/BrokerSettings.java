@@ -53,25 +53,24 @@ public record BrokerSettings(
         @Name("connect_timeout_s") @DefaultValue("30") @Min(1)
         Duration connectTimeout,
 
-        @Setting.Quiet @DefaultValue("0") @Min(0) int connections,
+        @Quiet @DefaultValue("0") @Min(0) int connections,
 
-        @Setting.Quiet @DefaultValue("v5") @Pattern(regexp = "v4|v5")
+        @Quiet @DefaultValue("v5") @Pattern(regexp = "v4|v5")
         ProtocolVersion protoVer,
 
-        @Setting.Quiet @Name("keepalive_s") @DefaultValue("60") @Min(0) @Max(65_535)
+        @Quiet @Name("keepalive_s") @DefaultValue("60") @Min(0) @Max(65_535)
         Duration keepalive,
 
-        @Setting.Quiet @DefaultValue("mqtt-dq-") String clientidPrefix,
+        @Quiet @DefaultValue("mqtt-dq-") String clientidPrefix,
 
-        @Setting.Quiet @Name("session_expiry_s") @DefaultValue("86400") @Min(1)
+        @Quiet @Name("session_expiry_s") @DefaultValue("86400") @Min(1)
         Duration sessionExpiry,
 
-        @Setting.Quiet @DefaultValue("1024") @Min(1) @Max(65_535)
-        int receiveMaximum,
+        @Quiet @DefaultValue("1024") @Min(1) @Max(65_535) int receiveMaximum,
 
-        @Setting.Quiet @DefaultValue("4MB") long maxPacketSize,
-        @Setting.Quiet @DefaultValue("2") Qos subscribeQos,
-        @Setting.Quiet @DefaultValue("2") @Min(0) @Max(2) int retainHandling,
+        @Quiet @DefaultValue("4MB") long maxPacketSize,
+        @Quiet @DefaultValue("2") Qos subscribeQos,
+        @Quiet @DefaultValue("2") @Min(0) @Max(2) int retainHandling,
         @Nullable List<String> certificates) {
 
     /** What the local broker is called where bridges name their brokers; no remote has that name. */
@@ -91,7 +90,7 @@ public record BrokerSettings(
 
     /** Where its settings stand. */
     public String key() {
-        return isLocal() ? LOCAL : SettingsTree.dotted("remotes", name);
+        return isLocal() ? LOCAL : "remotes." + name;
     }
 
     /** As it is called in sentences. */
@@ -131,6 +130,6 @@ public record BrokerSettings(
 
     /** The name of the environment variable that the server should have come from but is not set. */
     public Optional<String> unresolvedVariable() {
-        return broker.isKnown() ? Optional.empty() : SettingsReader.variableIn(server());
+        return broker.isKnown() ? Optional.empty() : VariableReference.nameIn(server());
     }
 }

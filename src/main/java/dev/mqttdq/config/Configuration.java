@@ -13,7 +13,7 @@ import org.springframework.boot.context.properties.bind.Name;
 
 /**
  * A whole, valid configuration. Its components, and those of the records in it, are all there is to configure: reading, problems,
- * the reference page, the schema and what is shown come from them ({@link Settings}).
+ * the reference page, the schema and what is shown come from them ({@code binding.Settings}).
  *
  * @param dataDir absolute
  * @param nodeName this instance among several
@@ -44,12 +44,12 @@ public record Configuration(
     private static final String REMOTE = "(?!local$)" + NAME;
     private static final String REMOTE_RULE = NAME_RULE + ", and 'local' is the local broker";
 
-    Configuration with(List<Notice> said) {
-        return Settings.ALL.with(this, Map.of("notices", said));
+    public Configuration with(List<Notice> said) {
+        return Records.copy(Configuration.class, this, Map.of("notices", said));
     }
 
     /** A value as people may see it: the name of the variable it came from, for that may hold a secret. */
-    String shown(String key, String value) {
+    public String shown(String key, String value) {
         return variables.getOrDefault(key, value);
     }
 

@@ -23,11 +23,11 @@ public record ConfigurationState(
         return configuration.notices().stream().map(Notice::text).toList();
     }
 
-    ConfigurationState with(Reload reload) {
+    public ConfigurationState with(Reload reload) {
         return new ConfigurationState(configuration, generation, source, since, reload);
     }
 
-    ConfigurationState next(Configuration following, Reload reload) {
+    public ConfigurationState next(Configuration following, Reload reload) {
         return new ConfigurationState(following, generation + 1, source, reload.at(), reload);
     }
 }

@@ -114,11 +114,11 @@ public record MessageQueueSettings(
     }
 
     public MessageQueueSettings named(String otherName, TopicFilter otherFilter) {
-        return Settings.QUEUE.with(this, Map.of("name", otherName, "topicFilter", otherFilter));
+        return Records.copy(MessageQueueSettings.class, this, Map.of("name", otherName, "topicFilter", otherFilter));
     }
 
     /** Those of the same queue under another name. */
     public MessageQueueSettings renamed(String otherName) {
-        return Settings.QUEUE.with(this, Map.of("name", otherName, "renamedFrom", name));
+        return Records.copy(MessageQueueSettings.class, this, Map.of("name", otherName, "renamedFrom", name));
     }
 }

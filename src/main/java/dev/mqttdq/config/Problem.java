@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Problem(String key, @Nullable String value, String allowed) {
 
-    static String lines(List<Problem> problems) {
+    public static String lines(List<Problem> problems) {
         return problems.stream().map(problem -> "  - " + problem).collect(Collectors.joining("\n"));
     }
 

@@ -73,7 +73,7 @@ public enum Profile {
     }
 
     /** Whether it speaks no MQTT 5. */
-    boolean isBeforeV5() {
+    public boolean isBeforeV5() {
         return this == AZURE_IOT_HUB;
     }
 
@@ -92,7 +92,7 @@ public enum Profile {
     }
 
     /** The service that a host belongs to. */
-    static Optional<Profile> of(String host) {
+    public static Optional<Profile> of(String host) {
         return Stream.of(values())
                 .filter(profile -> profile.hosts.matcher(host).matches())
                 .findFirst();

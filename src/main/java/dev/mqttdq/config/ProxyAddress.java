@@ -26,8 +26,8 @@ public record ProxyAddress(Kind kind, ServerAddress address, String username, Se
         SOCKS5
     }
 
-    static ProxyAddress parse(String url) {
-        if (SettingsReader.variableIn(url).isPresent()) {
+    public static ProxyAddress parse(String url) {
+        if (VariableReference.nameIn(url).isPresent()) {
             return new ProxyAddress(Kind.HTTP, ServerAddress.parse(url), "", Secret.NONE);
         }
         Matcher parts = URL.matcher(url);
@@ -49,12 +49,12 @@ public record ProxyAddress(Kind kind, ServerAddress address, String username, Se
     }
 
     /** The same where its URL came from a variable, or not. */
-    ProxyAddress from(@Nullable String variable) {
+    public ProxyAddress from(@Nullable String variable) {
         return new ProxyAddress(kind, address.from(variable), username, password);
     }
 
     /** As in the configuration; a mask where it has a login. */
-    String written() {
+    public String written() {
         return !username.isEmpty()
                 ? Secret.MASK
                 : address.isKnown()

@@ -27,8 +27,8 @@ public record ServerAddress(String host, int port, @Nullable String variable) {
     }
 
     /** Reads {@code host}, {@code host:port}, {@code [v6]}, {@code [v6]:port} or a variable; never asks a name server. */
-    static ServerAddress parse(String server) {
-        if (SettingsReader.variableIn(server).isPresent()) {
+    public static ServerAddress parse(String server) {
+        if (VariableReference.nameIn(server).isPresent()) {
             return new ServerAddress("", 0, server);
         }
         if (server.contains("://")) {
@@ -58,7 +58,7 @@ public record ServerAddress(String host, int port, @Nullable String variable) {
     }
 
     /** The same where it came from a variable, or not. */
-    ServerAddress from(@Nullable String source) {
+    public ServerAddress from(@Nullable String source) {
         return new ServerAddress(host, port, source);
     }
 
@@ -68,7 +68,7 @@ public record ServerAddress(String host, int port, @Nullable String variable) {
     }
 
     /** Whether both lead to the same place, as far as that is known without asking a name server. */
-    boolean isSamePlaceAs(ServerAddress other) {
+    public boolean isSamePlaceAs(ServerAddress other) {
         return port == other.port && (host.equalsIgnoreCase(other.host) || isThisMachine() && other.isThisMachine());
     }
 
@@ -81,7 +81,7 @@ public record ServerAddress(String host, int port, @Nullable String variable) {
     }
 
     /** As in the configuration: {@code host:port}, an IPv6 address in brackets. */
-    String written() {
+    public String written() {
         return isKnown() ? (host.indexOf(':') >= 0 ? "[" + host + "]:" : host + ":") + port : String.valueOf(variable);
     }
 

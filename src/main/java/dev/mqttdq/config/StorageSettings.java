@@ -24,11 +24,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record StorageSettings(
         @DefaultValue("emqx_bridge_mqtt_dq") Path baseDir,
         @DefaultValue("100MB") long segBytes,
-        @Setting.Live @DefaultValue("1GB") long maxTotalBytes,
-        @Setting.Live @DefaultValue("64MB") @Min(0) long deadLetterBytes,
-        @Setting.Live @DefaultValue("all") Keep keep,
-        @Setting.Live @DefaultValue("0") @Min(0) Duration maxAge,
-        @Setting.Live @DefaultValue("true") boolean storeQos0,
+        @Live @DefaultValue("1GB") long maxTotalBytes,
+        @Live @DefaultValue("64MB") @Min(0) long deadLetterBytes,
+        @Live @DefaultValue("all") Keep keep,
+        @Live @DefaultValue("0") @Min(0) Duration maxAge,
+        @Live @DefaultValue("true") boolean storeQos0,
         @DefaultValue("always") Sync sync) {
 
     /** Which messages wait. */

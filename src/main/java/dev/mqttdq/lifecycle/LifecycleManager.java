@@ -1,9 +1,9 @@
 package dev.mqttdq.lifecycle;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.ConfigurationDiff;
-import dev.mqttdq.config.ConfigurationListener;
-import dev.mqttdq.config.ConfigurationService;
+import dev.mqttdq.config.reload.ConfigurationDiff;
+import dev.mqttdq.config.reload.ConfigurationListener;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.ingress.SessionEnds;
 import dev.mqttdq.lifecycle.DrainReport.Remains;

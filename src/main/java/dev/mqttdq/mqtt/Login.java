@@ -3,7 +3,7 @@ package dev.mqttdq.mqtt;
 import dev.mqttdq.config.AccessSettings;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Secret;
-import dev.mqttdq.config.SecretFiles;
+import dev.mqttdq.config.source.SecretFiles;
 import dev.mqttdq.message.TopicFilter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

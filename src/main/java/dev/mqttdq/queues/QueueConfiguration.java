@@ -1,7 +1,7 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.ConfigurationService;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;

@@ -1,11 +1,11 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.ConfigurationDiff;
-import dev.mqttdq.config.ConfigurationService;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Options;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.reload.ConfigurationDiff;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.LifecycleManager;

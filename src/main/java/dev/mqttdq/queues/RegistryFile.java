@@ -1,10 +1,10 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.config.EffectiveConfiguration;
 import dev.mqttdq.config.InvalidConfigurationException;
-import dev.mqttdq.config.MessageQueueReader;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Options;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.file.PrivateFiles;
 import dev.mqttdq.file.VersionedFile;
 import dev.mqttdq.store.StorageException;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import dev.mqttdq.api.metrics.Series;
 import dev.mqttdq.bridge.BridgeSnapshot;
 import dev.mqttdq.bridge.BridgeSnapshotBuilder;
 import dev.mqttdq.bridge.BufferSnapshot;

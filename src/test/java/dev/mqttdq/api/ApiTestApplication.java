@@ -21,27 +21,14 @@ import org.springframework.context.annotation.Import;
 
 /** The API alone, over {@link FakeBridges}. No stereotype: the service's own component scan must not find it. */
 @EnableAutoConfiguration
-@ComponentScan("dev.mqttdq.config")
-@Import({
-    PluginApiController.class,
-    BridgesController.class,
-    MessagesController.OfBridges.class,
-    MessagesController.OfQueues.class,
-    ConfigurationController.class,
-    QueuesController.class,
-    QueueRouting.class,
-    PageConfiguration.class,
-    ApiErrors.class,
-    AuditLog.class,
-    TrialsController.class,
-    Polled.class,
-    StartReport.class,
-    BridgesEndpoint.class,
-    DrainEndpoint.class,
-    PortsConfiguration.class,
-    SecurityConfiguration.class,
-    ActuatorConfiguration.class
+@ComponentScan({
+    "dev.mqttdq.config",
+    "dev.mqttdq.api.rest",
+    "dev.mqttdq.api.actuator",
+    "dev.mqttdq.api.security",
+    "dev.mqttdq.api.server"
 })
+@Import(ApiErrors.class)
 class ApiTestApplication {
 
     static final String PEERS_SECRET = "only among us";

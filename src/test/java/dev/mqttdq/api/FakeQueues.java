@@ -1,8 +1,8 @@
 package dev.mqttdq.api;
 
-import dev.mqttdq.config.MessageQueueReader;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
+import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.message.BridgeMessage;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
 /** The real registry in a directory of its own, but no messages: queues do as a test says. */
-final class FakeQueues implements MessageQueues, KeptMessages, AutoCloseable {
+public final class FakeQueues implements MessageQueues, KeptMessages, AutoCloseable {
 
     private static final QueueStats NOTHING = new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null);
 
@@ -44,7 +44,7 @@ final class FakeQueues implements MessageQueues, KeptMessages, AutoCloseable {
     private boolean opening;
     private final MemoryQueue waiting = new MemoryQueue();
 
-    FakeQueues() {
+    public FakeQueues() {
         try {
             directory = Files.createTempDirectory("queues");
         } catch (IOException e) {
@@ -53,7 +53,7 @@ final class FakeQueues implements MessageQueues, KeptMessages, AutoCloseable {
         registry = registry();
     }
 
-    static MessageQueueSettings queue(String name, String filter) {
+    public static MessageQueueSettings queue(String name, String filter) {
         return MessageQueueReader.created(Map.of("name", name, "topic_filter", filter), FakeConfiguration.QUEUES);
     }
 

@@ -6,11 +6,12 @@ import static dev.mqttdq.bridge.BridgeSnapshotBuilder.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.api.actuator.ActuatorConfiguration;
 import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.BufferSnapshot;
 import dev.mqttdq.cluster.LocalNode;
-import dev.mqttdq.config.MessageQueueReader;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.queues.QueueStats;
 import dev.mqttdq.queues.listener.QueueListener;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

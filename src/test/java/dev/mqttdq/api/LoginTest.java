@@ -3,6 +3,7 @@ package dev.mqttdq.api;
 import static dev.mqttdq.bridge.BridgeSnapshotBuilder.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.cluster.NodeCodec;
 import dev.mqttdq.cluster.PeerAccess;
 import dev.mqttdq.cluster.QueueNode;
@@ -174,7 +175,7 @@ class LoginTest {
             PeerAccess.ROLES,
             SecurityConfiguration.VIEWER
         };
-        String queues = QueuesController.BASE + "/queues";
+        String queues = PluginApi.ROOT + "/queues";
 
         assertThat(peer.send("GET", queues, "", headers).statusCode()).isEqualTo(200);
         assertThat(peer.send("GET", QueueNode.PATH, "", headers).body()).contains("\"instance\"");

@@ -3,6 +3,7 @@ package dev.mqttdq.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.api.metrics.Series;
 import dev.mqttdq.testkit.Programs;
 import java.nio.file.Files;
 import java.nio.file.Path;

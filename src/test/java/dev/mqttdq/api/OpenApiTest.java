@@ -146,7 +146,7 @@ class OpenApiTest {
             })
     void answersAboutQueuesAsDescribed(String method, String path, String request, @Nullable String body, int status)
             throws Exception {
-        assertAnswer(method, path, QueuesController.BASE + request, body == null ? "" : body, status);
+        assertAnswer(method, path, PluginApi.ROOT + request, body == null ? "" : body, status);
     }
 
     static Stream<String> operations() throws IOException {
@@ -315,7 +315,7 @@ class OpenApiTest {
                 .getHandlerMethods()
                 .keySet()
                 .forEach(mapping -> mapping.getPatternValues().stream()
-                        .filter(pattern -> pattern.startsWith(QueuesController.BASE))
+                        .filter(pattern -> pattern.startsWith(PluginApi.ROOT))
                         // Instances have these for themselves.
                         .filter(pattern -> !pattern.startsWith(QueueNode.PATH))
                         .forEach(pattern -> mapping.getMethodsCondition()

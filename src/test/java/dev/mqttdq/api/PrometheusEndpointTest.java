@@ -6,6 +6,7 @@ import static dev.mqttdq.bridge.BridgeSnapshotBuilder.connectorRow;
 import static dev.mqttdq.bridge.BridgeSnapshotBuilder.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.api.metrics.SeriesMeters;
 import dev.mqttdq.egress.ConnectorSnapshot.Status;
 import dev.mqttdq.queues.QueueStats;
 import dev.mqttdq.store.DropReason;

@@ -3,6 +3,7 @@ package dev.mqttdq.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.api.actuator.ActuatorConfiguration;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.queues.listener.QueueListener;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

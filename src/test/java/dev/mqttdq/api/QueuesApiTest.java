@@ -158,15 +158,12 @@ class QueuesApiTest {
         post("/queues", """
                 {"name": "a", "topic_filter": "t", "consumer_max_inflight": 3, "limits": {"max_message_count": 5}}""");
 
-        HttpResponse<String> response = http.send(
-                "PATCH", QueuesController.BASE + "/queue/a", "{\"limits\": {\"max_message_bytes\": \"1KB\"}}");
+        HttpResponse<String> response =
+                http.send("PATCH", PluginApi.ROOT + "/queue/a", "{\"limits\": {\"max_message_bytes\": \"1KB\"}}");
 
         assertThat(response.body())
                 .contains("\"consumer_max_inflight\":3", "{\"max_message_count\":5,\"max_message_bytes\":1024}");
-        assertRefusal(
-                http.send("PATCH", QueuesController.BASE + "/queue/a", "{\"topic_filter\": \"u\"}"),
-                400,
-                "BAD_REQUEST");
+        assertRefusal(http.send("PATCH", PluginApi.ROOT + "/queue/a", "{\"topic_filter\": \"u\"}"), 400, "BAD_REQUEST");
     }
 
     @Test

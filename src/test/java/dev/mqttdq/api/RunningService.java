@@ -1,6 +1,7 @@
 package dev.mqttdq.api;
 
 import dev.mqttdq.MqttDqApplication;
+import dev.mqttdq.api.metrics.SeriesMeters;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.springframework.boot.SpringApplication;

@@ -32,7 +32,7 @@ class SecretsIT {
                 assertHarmless(service.http().get(PluginApi.BASE + path));
             }
             for (String path : List.of("/queues", "/queue/declared", "/queues/config")) {
-                assertHarmless(service.http().get(QueuesController.BASE + path));
+                assertHarmless(service.http().get(PluginApi.ROOT + path));
             }
             for (String path :
                     List.of("health", "info", "prometheus", "bridges", "bridges/to-cloud", "integrationgraph")) {

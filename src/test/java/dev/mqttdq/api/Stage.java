@@ -1,7 +1,7 @@
 package dev.mqttdq.api;
 
-import dev.mqttdq.config.MessageQueueReader;
 import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.config.ConfigurationService;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;

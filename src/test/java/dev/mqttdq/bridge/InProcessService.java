@@ -1,8 +1,8 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.MqttDqApplication;
-import dev.mqttdq.config.ConfigurationService;
 import dev.mqttdq.config.Reload;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.StatusApi;
 import java.io.IOException;

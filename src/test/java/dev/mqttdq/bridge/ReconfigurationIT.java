@@ -3,9 +3,9 @@ package dev.mqttdq.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.config.ConfigurationService;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.testkit.BridgeStats;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Subscriber;

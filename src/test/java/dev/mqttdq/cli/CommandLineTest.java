@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.ConfigurationLoader;
 import dev.mqttdq.config.Route;
+import dev.mqttdq.config.reload.ConfigurationLoader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

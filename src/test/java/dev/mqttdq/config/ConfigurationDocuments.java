@@ -1,6 +1,11 @@
 package dev.mqttdq.config;
 
-import dev.mqttdq.config.Setting.Form;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.binding.Setting;
+import dev.mqttdq.config.binding.Setting.Form;
+import dev.mqttdq.config.binding.SettingType;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.testkit.Javadoc;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -3,6 +3,8 @@ package dev.mqttdq.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.reload.ConfigurationSources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.BridgeSettings.QosRule;
 import dev.mqttdq.config.BridgeSettings.RetainRule;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.message.Qos;
 import java.nio.file.Path;
 import java.util.Map;

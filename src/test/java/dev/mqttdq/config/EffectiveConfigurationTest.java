@@ -2,6 +2,10 @@ package dev.mqttdq.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.reload.ConfigurationSources;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

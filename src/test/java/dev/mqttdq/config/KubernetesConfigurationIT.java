@@ -3,6 +3,8 @@ package dev.mqttdq.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.config.reload.ConfigurationBeans;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.TcpProxy;
 import io.fabric8.kubernetes.api.model.ConfigMap;

@@ -2,6 +2,7 @@ package dev.mqttdq.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.reload.ConfigurationSources;
 import org.junit.jupiter.api.Test;
 
 class PrecedenceTest {

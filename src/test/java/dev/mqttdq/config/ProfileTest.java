@@ -2,6 +2,7 @@ package dev.mqttdq.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.reload.ConfigurationSources;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

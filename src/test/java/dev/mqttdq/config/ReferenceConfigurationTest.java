@@ -2,6 +2,8 @@ package dev.mqttdq.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.reload.ConfigurationSources;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;

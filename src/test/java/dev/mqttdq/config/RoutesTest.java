@@ -3,6 +3,9 @@ package dev.mqttdq.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.message.TopicFilters;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;

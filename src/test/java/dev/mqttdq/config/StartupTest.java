@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.config.reload.ConfigurationBeans;
+import dev.mqttdq.config.reload.ConfigurationService;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;

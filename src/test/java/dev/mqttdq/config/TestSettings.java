@@ -1,5 +1,8 @@
 package dev.mqttdq.config;
 
+import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.SettingsReader;
 import java.util.Map;
 
 /** Makes settings for tests: what a test does not mention has its default, so that a new setting changes no test. */

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.config.ConfigurationService;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.Reload;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.Flows;

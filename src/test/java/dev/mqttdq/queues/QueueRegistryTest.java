@@ -3,7 +3,6 @@ package dev.mqttdq.queues;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mqttdq.config.MessageQueueReader;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.MessageQueuesSettings.AutoCreate;
@@ -11,6 +10,7 @@ import dev.mqttdq.config.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.MessageQueuesSettings.Options;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.TestSettings;
+import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.queues.QueueRefusedException.Kind;
 import dev.mqttdq.store.StorageException;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.MqttDqApplication;
-import dev.mqttdq.config.ConfigurationService;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueueSettings.DispatchStrategy;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.TestSettings;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.key.KeyExpression;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.testkit.StatusApi;

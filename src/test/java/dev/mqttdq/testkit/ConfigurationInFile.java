@@ -1,7 +1,7 @@
 package dev.mqttdq.testkit;
 
-import dev.mqttdq.config.ConfigurationLoader;
-import dev.mqttdq.config.ConfigurationService;
+import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.config.reload.ConfigurationService;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Map;

@@ -2,7 +2,7 @@ package dev.mqttdq.queues.listener;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.ConfigurationService;
+import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.SessionSettings;
 import dev.mqttdq.queues.MessageQueues;

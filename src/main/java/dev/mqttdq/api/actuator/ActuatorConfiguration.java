@@ -1,0 +1,185 @@
+package dev.mqttdq.api.actuator;
+
+import dev.mqttdq.api.ConfigurationStates;
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.metrics.Series;
+import dev.mqttdq.api.metrics.SeriesMeters;
+import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.bridge.BridgeSnapshot.Local;
+import dev.mqttdq.bridge.BufferSnapshot.Status;
+import dev.mqttdq.cluster.LocalNode;
+import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.queues.QueueStats;
+import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.queues.listener.QueueListener;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.springframework.boot.actuate.info.InfoContributor;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.scheduling.annotation.EnableScheduling;
+
+/**
+ * What the actuator tells of this instance beside Spring Boot's own: health, info and metrics. All of health but {@code started} is
+ * always up: trouble with a remote, the disk, a port or a configuration is what the queues are for, and no restart of this process
+ * would cure it.
+ */
+@EnableScheduling
+@Configuration(proxyBeanMethods = false)
+public class ActuatorConfiguration {
+
+    private static final int WARN_PERCENT = 50;
+
+    @Bean
+    public static HealthIndicator bridgesHealthIndicator(LocalNode node) {
+        return () -> {
+            Map<String, Object> details = new LinkedHashMap<>();
+            List<String> warnings = new ArrayList<>();
+            for (BridgeSnapshot bridge : node.current().bridges()) {
+                details.put(bridge.name(), details(bridge));
+                bridge.buffers().forEach(row -> {
+                    String partition = "Partition %d of bridge %s".formatted(row.index(), bridge.name());
+                    warn(partition, "queue.max_total_bytes", row.diskBytes(), row.limitBytes(), warnings);
+                });
+            }
+            return up(details, warnings);
+        };
+    }
+
+    private static Map<String, Object> details(BridgeSnapshot bridge) {
+        Map<String, Object> details = new LinkedHashMap<>();
+        details.put("status", bridge.status().label());
+        if (bridge.statusReason() != null) {
+            details.put("status_reason", bridge.statusReason());
+        }
+        details.put("buffered", bridge.buffered());
+        return details;
+    }
+
+    @Bean
+    public static HealthIndicator queuesHealthIndicator(MessageQueues queues) {
+        return () -> {
+            Map<String, Object> details = new LinkedHashMap<>();
+            List<String> warnings = new ArrayList<>(queues.problems());
+            for (QueueView view : queues.queues()) {
+                String queue = "Queue " + view.definition().name();
+                QueueStats stats = view.stats();
+                MessageQueueSettings settings = view.definition().settings();
+                details.put(settings.name(), details(stats));
+                warn(queue, "limits.max_message_count", stats.messages(), settings.maxMessages(), warnings);
+                warn(queue, "limits.max_message_bytes", stats.bytes(), settings.maxMessageBytes(), warnings);
+            }
+            return up(details, warnings);
+        };
+    }
+
+    private static Map<String, Object> details(QueueStats stats) {
+        Map<String, Object> details = new LinkedHashMap<>();
+        details.put("messages", stats.messages());
+        details.put("local_connected", stats.localConnected());
+        if (stats.problem() != null) {
+            details.put("problem", stats.problem());
+        }
+        return details;
+    }
+
+    private static void warn(String what, String limit, long used, long allowed, List<String> warnings) {
+        long percent = allowed == 0 ? 0 : (long) (used * 100.0 / allowed);
+        if (percent >= WARN_PERCENT) {
+            warnings.add("%s holds %d %% of %s".formatted(what, percent, limit));
+        }
+    }
+
+    private static Health up(Map<String, Object> details, List<String> warnings) {
+        if (!warnings.isEmpty()) {
+            details.put("warnings", warnings);
+        }
+        return Health.up().withDetails(details).build();
+    }
+
+    /** Whether consumers can connect. */
+    @Bean
+    public static HealthIndicator queueListenerHealthIndicator(QueueListener listener) {
+        return () -> {
+            Health.Builder health = Health.up();
+            listener.port().ifPresent(port -> health.withDetail("port", port));
+            listener.problem().ifPresent(problem -> health.withDetail("problem", problem));
+            return health.build();
+        };
+    }
+
+    /** Whether the sources hold a configuration that was refused; the last good one is in force then. */
+    @Bean
+    public static HealthIndicator configHealthIndicator(ConfigurationStates states) {
+        return () -> {
+            ConfigurationState state = states.current();
+            Map<String, Object> details = new LinkedHashMap<>();
+            details.put("config", state.isRejected() ? "rejected" : "applied");
+            details.put("generation", state.generation());
+            if (!state.lastReload().problems().isEmpty()) {
+                details.put("problems", PluginApi.problems(state.lastReload()));
+            }
+            return up(details, state.warnings());
+        };
+    }
+
+    /**
+     * Out of service until every enabled bridge and every message queue has once opened its store, or failed to, and tried its
+     * local connection, and the queues' listener has tried its port. From then on up: what is rebuilt or in trouble makes the
+     * service no less ready.
+     */
+    @Bean
+    public static HealthIndicator startedHealthIndicator(LocalNode node, MessageQueues queues, QueueListener listener) {
+        AtomicBoolean started = new AtomicBoolean();
+        return () -> {
+            if (!started.get()) {
+                started.set(node.view().bridges().stream().allMatch(ActuatorConfiguration::hasBegun)
+                        && haveBegun(queues)
+                        && listener.hasBegun());
+            }
+            return (started.get() ? Health.up() : Health.outOfService()).build();
+        };
+    }
+
+    private static boolean hasBegun(BridgeSnapshot bridge) {
+        boolean localTried =
+                bridge.local() != Local.DISCONNECTED && bridge.local() != Local.OPENING || bridge.problem() != null;
+        return !bridge.enabled()
+                || localTried
+                        && bridge.buffers().stream()
+                                .allMatch(buffer -> buffer.status() == Status.RUNNING || buffer.problem() != null);
+    }
+
+    private static boolean haveBegun(MessageQueues queues) {
+        return !queues.isOn()
+                || !queues.areOpening()
+                        && queues.queues().stream()
+                                .map(QueueView::stats)
+                                .allMatch(queue -> queue.localConnected() || queue.problem() != null);
+    }
+
+    @Bean
+    static InfoContributor configInfoContributor(ConfigurationStates states) {
+        return info -> {
+            ConfigurationState state = states.current();
+            String since = state.since().toString();
+            info.withDetail(
+                    "config", Map.of("generation", state.generation(), "source", state.source(), "since", since));
+        };
+    }
+
+    @Bean
+    static SeriesMeters seriesMeters(
+            MeterRegistry registry, LocalNode node, ConfigurationStates states, MessageQueues queues) {
+        return new SeriesMeters(
+                registry, () -> Series.lines(new Series.Now(node.current(), states.current(), queues.queues()), ""));
+    }
+}

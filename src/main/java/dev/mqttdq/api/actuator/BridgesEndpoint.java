@@ -1,0 +1,90 @@
+package dev.mqttdq.api.actuator;
+
+import dev.mqttdq.api.ConfigurationStates;
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.rest.BridgesController;
+import dev.mqttdq.api.rest.Paging;
+import dev.mqttdq.api.security.AuditLog;
+import dev.mqttdq.bridge.BridgeOperations;
+import dev.mqttdq.bridge.OrphanQueue;
+import dev.mqttdq.bridge.UnknownBridgeException;
+import dev.mqttdq.cluster.LocalNode;
+import dev.mqttdq.config.Configuration;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
+import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
+import org.springframework.boot.actuate.endpoint.annotation.Selector;
+import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.stereotype.Component;
+import org.springframework.web.context.request.RequestAttributes;
+import org.springframework.web.context.request.RequestContextHolder;
+import tools.jackson.databind.node.ObjectNode;
+
+/** {@code /actuator/bridges}: the bridges of this instance alone, their settings, and what can be done to them. */
+@Component
+@Endpoint(id = "bridges")
+class BridgesEndpoint {
+
+    private final LocalNode node;
+    private final ConfigurationStates configurations;
+    private final BridgeOperations operations;
+
+    BridgesEndpoint(LocalNode node, ConfigurationStates configurations, BridgeOperations operations) {
+        this.node = node;
+        this.configurations = configurations;
+        this.operations = operations;
+    }
+
+    @ReadOperation
+    ObjectNode bridges() {
+        return BridgesController.overview(node.current(), configurations.current(), operations.orphans(), Paging.ALL);
+    }
+
+    @ReadOperation
+    @Nullable
+    ObjectNode bridge(@Selector String bridge) {
+        Configuration configuration = configurations.current().configuration();
+        return node.current()
+                .bridge(bridge)
+                .map(state -> PluginApi.object()
+                        .putPOJO("state", state)
+                        .set(
+                                "settings",
+                                BridgesController.settings(configuration, bridge)
+                                        .orElse(null)))
+                .orElse(null);
+    }
+
+    @WriteOperation
+    WebEndpointResponse<Void> operate(@Selector String bridge, Action action) {
+        RequestContextHolder.currentRequestAttributes()
+                .setAttribute(AuditLog.WHAT, action.name().toLowerCase(Locale.ROOT), RequestAttributes.SCOPE_REQUEST);
+        try {
+            switch (action) {
+                case PAUSE -> operations.pause(bridge);
+                case RESUME -> operations.resume(bridge);
+            }
+        } catch (UnknownBridgeException unknown) {
+            return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
+        }
+        return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
+    }
+
+    @DeleteOperation
+    WebEndpointResponse<List<OrphanQueue>> purgeOrphans(@Selector String bridge) {
+        try {
+            return new WebEndpointResponse<>(operations.purgeOrphans(bridge));
+        } catch (UnknownBridgeException unknown) {
+            return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
+        }
+    }
+
+    enum Action {
+        PAUSE,
+        RESUME
+    }
+}

@@ -1,0 +1,273 @@
+package dev.mqttdq.api.metrics;
+
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.bridge.BridgeStatus;
+import dev.mqttdq.bridge.BufferSnapshot;
+import dev.mqttdq.cluster.ClusterView;
+import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.mqtt.RemoteException;
+import dev.mqttdq.queues.QueueStats;
+import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.store.DropReason;
+import io.micrometer.core.instrument.Tags;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Map.Entry;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * A time series of bridges, queues and the configuration. {@link #ALL} is the one place where they are named: the REST API,
+ * {@code /actuator/prometheus} and the table in docs/monitoring.md have them from there. Names and labels are public:
+ * dashboards and alert rules depend on them.
+ *
+ * @param each what there is a line for
+ * @param name in Prometheus text; that of a counter ends in {@code _total}
+ * @param value NaN where there is no line
+ */
+public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction<T> value) {
+
+    /** What is looked at: this instance, or all of them. */
+    public record Now(
+            ClusterView view, List<BridgeSnapshot> bridges, ConfigurationState configuration, List<QueueView> queues) {
+
+        public Now(ClusterView view, ConfigurationState configuration, List<QueueView> queues) {
+            this(view, view.bridges(), configuration, queues);
+        }
+    }
+
+    private static final Each<Now> SERVICE = new Each<>(List.of(), now -> Stream.of(new Found<>(now, Tags.empty())));
+    private static final Each<BridgeSnapshot> BRIDGE = SERVICE.each("bridge", Now::bridges, BridgeSnapshot::name);
+    private static final Each<BufferSnapshot> BUFFER =
+            BRIDGE.each("index", BridgeSnapshot::buffers, buffer -> String.valueOf(buffer.index()));
+    private static final Each<ConnectorSnapshot> CONNECTOR =
+            BRIDGE.each("index", BridgeSnapshot::connectors, connector -> String.valueOf(connector.index()));
+    private static final Each<QueueView> QUEUE_VIEW =
+            SERVICE.each("queue", Now::queues, queue -> queue.definition().name());
+    private static final Each<QueueStats> QUEUE = QUEUE_VIEW.its(QueueView::stats);
+    private static final Each<MessageQueueSettings> QUEUE_SETTINGS =
+            QUEUE_VIEW.its(queue -> queue.definition().settings());
+
+    // Every status and reason has a line from the start, so that a rate over it is right from the first change on.
+    private static final Each<Entry<String, Long>> STATUS = BRIDGE.each(
+            "status",
+            bridge -> Stream.of(BridgeStatus.values())
+                    .map(status -> Map.entry(status.label(), status == bridge.status() ? 1L : 0L))
+                    .toList(),
+            Entry::getKey);
+    private static final Each<Entry<String, Long>> RETRY_REASON = BRIDGE.each(
+            "reason",
+            bridge -> Stream.of(RemoteException.Reason.values())
+                    .map(reason -> count(reason.label(), bridge.retriedByReason()))
+                    .toList(),
+            Entry::getKey);
+    private static final Each<Entry<String, Long>> DROP_REASON = BRIDGE.each(
+            "reason",
+            bridge -> DropReason.ofBridges().stream()
+                    .map(reason -> count(reason.label(), bridge.dropByReason()))
+                    .toList(),
+            Entry::getKey);
+
+    /** Those that the plugin has too, and no others, begin so. */
+    public static final String OF_PLUGIN = PluginApi.PLUGIN + "_";
+
+    public static final List<Series<?>> ALL = List.of(
+            SERVICE.series(
+                    "emqx_bridge_mqtt_dq_uptime_seconds",
+                    "Seconds since the service started",
+                    now -> now.view().uptimeSeconds()),
+            BRIDGE.series(
+                    "emqx_bridge_mqtt_dq_bridge_enqueue_total",
+                    "Messages accepted into the queue",
+                    BridgeSnapshot::enqueue),
+            BRIDGE.series(
+                    "emqx_bridge_mqtt_dq_bridge_dequeue_total", "Messages durably finished", BridgeSnapshot::dequeue),
+            BRIDGE.series(
+                    "emqx_bridge_mqtt_dq_bridge_publish_total", "Messages the remote took", BridgeSnapshot::publish),
+            BRIDGE.series("emqx_bridge_mqtt_dq_bridge_drop_total", "Messages given up", BridgeSnapshot::drop),
+            STATUS.series(
+                    "emqx_bridge_mqtt_dq_bridge_status",
+                    "1 for the status the bridge has, 0 for the others",
+                    Entry::getValue),
+            RETRY_REASON.series(
+                    "emqx_bridge_mqtt_dq_bridge_retry_reason_total", "Attempts repeated, by reason", Entry::getValue),
+            BUFFER.series(
+                    "emqx_bridge_mqtt_dq_buffer_buffered",
+                    "Messages on disk, not yet handed to a connector",
+                    BufferSnapshot::buffered),
+            CONNECTOR.series(
+                    "emqx_bridge_mqtt_dq_connector_backlog",
+                    "Messages in the connector, not yet sent",
+                    ConnectorSnapshot::backlog),
+            CONNECTOR.series(
+                    "emqx_bridge_mqtt_dq_connector_inflight",
+                    "Messages sent, not yet acknowledged",
+                    ConnectorSnapshot::inflight),
+            SERVICE.series(
+                    "emqx_bridge_mqtt_dq_summary_buffered",
+                    "Messages on disk of all bridges",
+                    now -> now.bridges().stream()
+                            .mapToLong(BridgeSnapshot::buffered)
+                            .sum()),
+            SERVICE.series(
+                    "mqtt_dq_volume_free_bytes",
+                    "Free bytes of the volume that holds the messages, or of the fullest where there are several",
+                    Series::freeBytes),
+            DROP_REASON.series("mqtt_dq_bridge_drop_reason_total", "Messages given up, by reason", Entry::getValue),
+            BRIDGE.series(
+                    "mqtt_dq_bridge_local_connected",
+                    "1 while the bridge is subscribed at the local broker",
+                    bridge -> flag(bridge.enabled() && bridge.localConnected())),
+            BRIDGE.series(
+                    "mqtt_dq_bridge_dead_letters",
+                    "Messages that the remote does not take, kept to be sent again or deleted",
+                    BridgeSnapshot::deadLetters),
+            BUFFER.series("mqtt_dq_buffer_disk_bytes", "Bytes of the partition's files", BufferSnapshot::diskBytes),
+            BUFFER.series(
+                    "mqtt_dq_buffer_limit_bytes", "queue.max_total_bytes of the partition", BufferSnapshot::limitBytes),
+            BUFFER.series(
+                    "mqtt_dq_buffer_oldest_age_seconds",
+                    "How long the partition's oldest message has waited",
+                    buffer -> buffer.oldestAgeMs() / 1000.0),
+            CONNECTOR.series(
+                    "mqtt_dq_connector_connected",
+                    "1 while the connector is connected to the remote",
+                    connector -> flag(connector.connected())),
+            CONNECTOR.series(
+                    "mqtt_dq_connector_reconnects_total",
+                    "Connections to the remote made after the first",
+                    ConnectorSnapshot::reconnects),
+            SERVICE.series(
+                    "mqtt_dq_config_generation",
+                    "Which configuration is in force; grows with each new one",
+                    now -> now.configuration().generation()),
+            SERVICE.series(
+                    "mqtt_dq_config_rejected",
+                    "1 while the sources hold a configuration that was refused",
+                    now -> flag(now.configuration().isRejected())),
+            SERVICE.series(
+                    "mqtt_dq_config_last_reload_timestamp_seconds",
+                    "When a configuration was last looked for, since the epoch",
+                    now -> now.configuration().lastReload().at().getEpochSecond()),
+            QUEUE.series("mqtt_dq_queue_messages", "Messages in the queue, with those in flight", QueueStats::messages),
+            QUEUE.series("mqtt_dq_queue_bytes", "Bytes of these messages", QueueStats::bytes),
+            QUEUE.series("mqtt_dq_queue_bytes_on_disk", "Bytes of the queue's files", QueueStats::bytesOnDisk),
+            QUEUE_SETTINGS.series(
+                    "mqtt_dq_queue_limit_messages",
+                    "limits.max_message_count of the queue, where it has one",
+                    queue -> limit(queue.maxMessages())),
+            QUEUE_SETTINGS.series(
+                    "mqtt_dq_queue_limit_bytes",
+                    "limits.max_message_bytes of the queue, where it has one",
+                    queue -> limit(queue.maxMessageBytes())),
+            QUEUE.series(
+                    "mqtt_dq_queue_oldest_age_seconds",
+                    "How long the oldest message has waited",
+                    queue -> queue.oldestAgeMs() / 1000.0),
+            QUEUE.series("mqtt_dq_queue_subscribers", "Subscriptions attached to the queue", QueueStats::subscribers),
+            QUEUE.series(
+                    "mqtt_dq_queue_silent",
+                    "Subscriptions that name another filter than the queue has",
+                    QueueStats::silent),
+            QUEUE.series("mqtt_dq_queue_inflight", "Messages sent, not yet acknowledged", QueueStats::inflight),
+            QUEUE.series("mqtt_dq_queue_enqueued_total", "Messages taken into the queue", QueueStats::enqueued),
+            QUEUE.series(
+                    "mqtt_dq_queue_delivered_total", "Times a message was sent to a subscriber", QueueStats::delivered),
+            QUEUE.series("mqtt_dq_queue_acked_total", "Messages consumed", QueueStats::acked),
+            QUEUE.series("mqtt_dq_queue_rejected_total", "Times a subscriber refused a message", QueueStats::rejected),
+            QUEUE.series(
+                    "mqtt_dq_queue_replaced_total",
+                    "Messages replaced by a newer one with their key",
+                    QueueStats::replaced),
+            QUEUE.series("mqtt_dq_queue_expired_total", "Messages that grew too old", QueueStats::expired),
+            QUEUE.series(
+                    "mqtt_dq_queue_dropped_total",
+                    "Messages given up: over a limit, rejected too often, damaged, or without a key",
+                    QueueStats::dropped),
+            QUEUE.series(
+                    "mqtt_dq_queue_local_connected",
+                    "1 while the queue is subscribed at the local broker",
+                    queue -> flag(queue.localConnected())),
+            QUEUE.series(
+                    "mqtt_dq_queue_problem",
+                    "1 while something is wrong with the queue",
+                    queue -> flag(queue.problem() != null)));
+
+    /** Whether it only grows while the process lives. */
+    public boolean isCounter() {
+        return name.endsWith("_total");
+    }
+
+    /** The lines of all series whose name begins so, in the order of the table. */
+    public static Map<Line, Double> lines(Now now, String prefix) {
+        Map<Line, Double> lines = new LinkedHashMap<>();
+        ALL.stream().filter(series -> series.name.startsWith(prefix)).forEach(series -> series.addTo(lines, now));
+        return lines;
+    }
+
+    private void addTo(Map<Line, Double> lines, Now now) {
+        each.all.apply(now).forEach(found -> {
+            double number = value.applyAsDouble(found.it);
+            if (!Double.isNaN(number)) {
+                lines.put(new Line(this, found.tags), number);
+            }
+        });
+    }
+
+    private static Entry<String, Long> count(String reason, Map<String, Long> counts) {
+        return Map.entry(reason, counts.getOrDefault(reason, 0L));
+    }
+
+    /** Bridges may lie elsewhere; what is 0 is not known. */
+    private static double freeBytes(Now now) {
+        long own = now.configuration().configuration().dataDir().toFile().getUsableSpace();
+        return LongStream.concat(LongStream.of(own), now.bridges().stream().mapToLong(BridgeSnapshot::freeBytes))
+                .filter(free -> free > 0)
+                .min()
+                .orElse(0);
+    }
+
+    private static double flag(boolean set) {
+        return set ? 1 : 0;
+    }
+
+    private static double limit(long most) {
+        return most == Long.MAX_VALUE ? Double.NaN : most;
+    }
+
+    /** What tells one line of Prometheus text from another. */
+    public record Line(Series<?> series, Tags tags) {}
+
+    private record Found<T>(T it, Tags tags) {}
+
+    /**
+     * All things of a kind.
+     *
+     * @param labels the names of the tags that tell them apart
+     */
+    public record Each<T>(List<String> labels, Function<Now, Stream<Found<T>>> all) {
+
+        private <U> Each<U> each(String label, Function<T, List<U>> parts, Function<U, String> name) {
+            return new Each<>(
+                    Stream.concat(labels.stream(), Stream.of(label)).toList(),
+                    now -> all.apply(now)
+                            .flatMap(found -> parts.apply(found.it).stream()
+                                    .map(part -> new Found<>(part, found.tags.and(label, name.apply(part))))));
+        }
+
+        private <U> Each<U> its(Function<T, U> part) {
+            return new Each<>(
+                    labels, now -> all.apply(now).map(found -> new Found<>(part.apply(found.it), found.tags)));
+        }
+
+        private Series<T> series(String name, String help, ToDoubleFunction<T> value) {
+            return new Series<>(this, name, help, value);
+        }
+    }
+}

@@ -1,0 +1,219 @@
+package dev.mqttdq.api.rest;
+
+import dev.mqttdq.api.ApiErrors;
+import dev.mqttdq.api.ConfigurationStates;
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.security.SecurityConfiguration;
+import dev.mqttdq.bridge.BridgeOperations;
+import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.bridge.OrphanQueue;
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.Route;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.reload.ConfigurationDiff;
+import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
+import dev.mqttdq.config.reload.ConfigurationWriter;
+import dev.mqttdq.queues.MessageQueues;
+import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestHeader;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Reads and replaces the configuration of this instance. With its entity tag as {@code If-Match} nobody's change is
+ * overwritten unseen, be it in force or not (RFC 9110 section 13.1.1); with the generation alone, none since the start.
+ */
+@RestController
+@RequestMapping(PluginApi.BASE)
+class ConfigurationController {
+
+    private final ConfigurationStates configurations;
+    private final ConfigurationWriter writer;
+    private final BridgeOperations operations;
+    private final MessageQueues queues;
+
+    ConfigurationController(
+            ConfigurationStates configurations,
+            ConfigurationWriter writer,
+            BridgeOperations operations,
+            MessageQueues queues) {
+        this.operations = operations;
+        this.queues = queues;
+        this.configurations = configurations;
+        this.writer = writer;
+    }
+
+    @GetMapping("/config")
+    ResponseEntity<Map<String, Object>> config(HttpServletRequest request) {
+        String tag = writer.tag();
+        ConfigurationState state = configurations.current();
+        Map<String, Object> tree = EffectiveConfiguration.of(state);
+        Optional.of("This login may only look")
+                .filter(onlyLooks -> SecurityConfiguration.isViewer(request))
+                .or(writer::obstacle)
+                .ifPresent(obstacle -> tree.put("read_only", obstacle));
+        return ResponseEntity.ok()
+                .eTag("\"" + tag + "\"")
+                .header(HttpHeaders.CONTENT_TYPE, PluginApi.JSON)
+                .body(tree);
+    }
+
+    @PutMapping("/config")
+    ResponseEntity<ObjectNode> replace(
+            InputStream body,
+            @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
+            @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch)
+            throws IOException {
+        String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        Optional<String> expected = expected(ifMatch);
+        return replace(text, dryRun, expected);
+    }
+
+    private ResponseEntity<ObjectNode> replace(String text, boolean dryRun, Optional<String> expected) {
+        List<BridgeSnapshot> before = operations.bridges();
+        ConfigurationWriter.Change change = dryRun ? writer.preview(text, expected) : writer.write(text, expected);
+        ConfigurationDiff diff = change.diff();
+        return PluginApi.json(PluginApi.object()
+                .put("generation", change.generation())
+                .put("dry_run", dryRun)
+                .putPOJO("added", diff.bridges(Kind.ADDED))
+                .putPOJO("removed", diff.bridges(Kind.REMOVED))
+                .putPOJO("renamed", change.renamed())
+                .putPOJO("disabled", diff.bridges(Kind.DISABLED))
+                .putPOJO("rebuilt", diff.bridges(Kind.REBUILD))
+                .putPOJO("reconfigured", diff.bridges(Kind.SENDING_ONLY))
+                .put("queues", diff.queues())
+                .putPOJO(
+                        "notices",
+                        Stream.concat(
+                                        messagesOf(before, change),
+                                        change.notices().stream().map(Notice::text))
+                                .toList()));
+    }
+
+    /** The versions of the file that are kept beside it, the latest first. */
+    @GetMapping("/config/versions")
+    ResponseEntity<ObjectNode> versions() {
+        List<ObjectNode> versions = new ArrayList<>();
+        writer.versions()
+                .forEach((number, until) -> versions.add(
+                        0, PluginApi.object().put("version", number).put("until", until.toString())));
+        return PluginApi.json(PluginApi.object().putPOJO("versions", versions));
+    }
+
+    /** What would be another value with that version. */
+    @GetMapping("/config/versions/{version}")
+    ResponseEntity<ObjectNode> version(@PathVariable int version) {
+        List<ObjectNode> differences = new ArrayList<>();
+        writer.differences(text(version))
+                .forEach((key, values) -> differences.add(PluginApi.object()
+                        .put("key", key)
+                        .putPOJO("now", values.get(0))
+                        .putPOJO("then", values.get(1))));
+        return PluginApi.json(PluginApi.object().put("version", version).putPOJO("differences", differences));
+    }
+
+    /** Puts a version into force again, as {@link #replace} does with a text. */
+    @PostMapping("/config/versions/{version}")
+    ResponseEntity<ObjectNode> goBack(
+            @PathVariable int version,
+            @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
+            @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch) {
+        return replace(text(version), dryRun, expected(ifMatch));
+    }
+
+    private String text(int version) {
+        return writer.version(version)
+                .orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND, "Version not found"));
+    }
+
+    /** What becomes of messages that wait. */
+    private Stream<String> messagesOf(List<BridgeSnapshot> before, ConfigurationWriter.Change change) {
+        Stream<String> known = before.stream()
+                .filter(bridge -> bridge.enqueue() > bridge.dequeue())
+                .map(bridge -> messagesOf(bridge.name(), bridge.enqueue() - bridge.dequeue(), change))
+                .flatMap(Optional::stream);
+        Stream<String> orphaned = operations.orphans().stream()
+                .map(OrphanQueue::bridge)
+                .filter(name -> change.diff().bridges().get(name) == Kind.ADDED)
+                .map(name -> "bridges." + name + " takes up the queue that is on disk under its name, with "
+                        + operations.orphanedMessages(name) + " messages");
+        return Stream.concat(known, orphaned);
+    }
+
+    private static Optional<String> messagesOf(String bridge, long count, ConfigurationWriter.Change change) {
+        Kind kind = change.diff().bridges().get(bridge);
+        if (kind == Kind.DISABLED) {
+            return Optional.of("bridges." + bridge + " is disabled, and its " + count + " messages are purged");
+        }
+        if (kind != Kind.REMOVED) {
+            return Optional.empty();
+        }
+        return change.renamed().entrySet().stream()
+                .filter(renamed -> renamed.getValue().equals(bridge))
+                .map(renamed -> "bridges." + renamed.getKey() + " takes over the " + count + " messages of " + bridge)
+                .findFirst()
+                .or(() -> Optional.of("bridges." + bridge + " is removed with " + count
+                        + " messages on disk; a bridge with renamed_from = " + bridge + " sends them"));
+    }
+
+    /** Which bridges take a topic of a broker, and under which topic it arrives; then which message queues do. */
+    @GetMapping("/route")
+    ResponseEntity<List<Object>> route(
+            @RequestParam String topic, @RequestParam(defaultValue = BrokerSettings.LOCAL) String broker) {
+        try {
+            List<Object> routes =
+                    new ArrayList<>(Route.of(configurations.current().configuration(), topic, broker));
+            if (broker.equals(BrokerSettings.LOCAL)) {
+                queues.queues().stream()
+                        .map(queue -> queue.definition().settings())
+                        .filter(queue -> queue.topicFilter().matches(topic))
+                        .forEach(queue -> routes.add(PluginApi.object()
+                                .put("queue", queue.name())
+                                .put("filter", queue.topicFilter().value())));
+            }
+            return PluginApi.json(routes);
+        } catch (IllegalArgumentException e) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
+        }
+    }
+
+    @ExceptionHandler
+    ResponseEntity<ObjectNode> conflict(ConfigurationWriter.ConflictException conflict) {
+        return ApiErrors.answer(HttpStatus.PRECONDITION_FAILED, conflict.getMessage());
+    }
+
+    @ExceptionHandler
+    ResponseEntity<ObjectNode> notWritable(ConfigurationWriter.NotWritableException notWritable) {
+        return ApiErrors.answer(HttpStatus.CONFLICT, notWritable.getMessage());
+    }
+
+    private static Optional<String> expected(@Nullable String ifMatch) {
+        return Optional.ofNullable(ifMatch)
+                .map(String::strip)
+                .filter(tag -> !tag.equals("*"))
+                .map(tag -> tag.replaceFirst("^\"(.*)\"$", "$1"));
+    }
+}

@@ -1,0 +1,207 @@
+package dev.mqttdq.api.rest;
+
+import dev.mqttdq.api.ConfigurationStates;
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.bridge.BridgeOperations;
+import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.bridge.TestMessage;
+import dev.mqttdq.bridge.UnknownBridgeException;
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.config.Route;
+import dev.mqttdq.config.reload.ConfigurationWriter;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.ConnectionTrial;
+import dev.mqttdq.mqtt.ConnectionTrial.Step;
+import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.mqtt.SessionSettings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Tries connections to remotes, also to those that are not saved yet, and sends messages through bridges to see where they get. */
+@RestController
+@RequestMapping(PluginApi.BASE)
+class ConnectionTestController {
+
+    /** Each keeps a thread of the port while it lasts. */
+    private static final int AT_ONCE = 3;
+
+    /** As long as a message may take to the disk, and from there to the remote. */
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+    private final ConfigurationStates configurations;
+    private final ConfigurationWriter writer;
+    private final BridgeOperations bridges;
+    private final Network network;
+    private final LongSupplier nanoTime;
+    private final Semaphore running = new Semaphore(AT_ONCE);
+
+    ConnectionTestController(
+            ConfigurationStates configurations,
+            ConfigurationWriter writer,
+            BridgeOperations bridges,
+            Network network,
+            LongSupplier nanoTime) {
+        this.configurations = configurations;
+        this.writer = writer;
+        this.bridges = bridges;
+        this.network = network;
+        this.nanoTime = nanoTime;
+    }
+
+    /**
+     * Connects once.
+     *
+     * @param body a whole configuration as for {@code PUT /config}, which is not saved; empty for the one in force
+     * @param topic where to publish a small message to; none by default
+     */
+    @PostMapping("/remotes/{remote}/test")
+    ResponseEntity<ObjectNode> test(
+            @PathVariable String remote, @RequestParam(required = false) @Nullable String topic, InputStream body)
+            throws IOException {
+        String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        Configuration configuration =
+                text.isBlank() ? configurations.current().configuration() : writer.candidateOf(text);
+        BrokerSettings settings = configuration.remotes().get(remote);
+        if (settings == null) {
+            throw new ResponseStatusException(HttpStatus.NOT_FOUND, "Remote not found");
+        }
+        // As its first bridge has it, but for the client id, which is to end no connection.
+        Optional<BridgeSettings> user = configuration.bridges().values().stream()
+                .filter(bridge -> bridge.remote().name().equals(remote))
+                .findFirst();
+        SessionSettings session = session(
+                settings,
+                user.map(BridgeSettings::protoVer).orElse(ProtocolVersion.V5),
+                user.map(BridgeSettings::clientidPrefix).orElse("mqtt-dq-"));
+        byte[] payload = "test of mqtt-dq".getBytes(StandardCharsets.UTF_8);
+        return inTurn(() -> ConnectionTrial.run(network, session, topic, payload, nanoTime));
+    }
+
+    /**
+     * Publishes a message where a bridge is subscribed, and follows it through that.
+     *
+     * @param topic one that the bridge takes
+     */
+    @PostMapping("/bridges/{bridge}/test")
+    ResponseEntity<ObjectNode> send(@PathVariable String bridge, @RequestParam String topic) {
+        Configuration configuration = configurations.current().configuration();
+        BridgeSettings settings = configuration.bridges().get(bridge);
+        if (settings == null) {
+            throw new UnknownBridgeException(bridge);
+        }
+        BrokerSettings source = settings.source();
+        Route way = way(configuration, settings, topic);
+        SessionSettings session = session(source, source.protoVer(), source.clientidPrefix());
+        TestMessage message = bridges.follow(bridge);
+        return inTurn(() -> {
+            long deadLetters = now(bridge).deadLetters();
+            List<Step> steps =
+                    new ArrayList<>(ConnectionTrial.run(network, session, topic, message.payload(), nanoTime));
+            if (steps.stream().allMatch(Step::ok)
+                    && add(steps, "disk", message.stored(), "stored here", () -> missing(now(bridge)))) {
+                String there = "%s has taken it as %s".formatted(way.remote(), way.remoteTopic());
+                add(steps, "remote", message.taken(), there, () -> waiting(now(bridge), topic, deadLetters));
+            }
+            return steps;
+        });
+    }
+
+    private static Route way(Configuration configuration, BridgeSettings bridge, String topic) {
+        try {
+            return Route.of(configuration, topic, bridge.source().name()).stream()
+                    .filter(route -> route.bridge().equals(bridge.name()) && route.excludedBy() == null)
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalArgumentException("The bridge does not take this topic"));
+        } catch (IllegalArgumentException e) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
+        }
+    }
+
+    private BridgeSnapshot now(String bridge) {
+        return bridges.bridges().stream()
+                .filter(one -> one.name().equals(bridge))
+                .findFirst()
+                .orElseThrow(() -> new UnknownBridgeException(bridge));
+    }
+
+    /** What is to be said where something has not happened. */
+    private record Delay(String detail, @Nullable String advice) {}
+
+    private boolean add(
+            List<Step> steps, String name, CompletableFuture<Duration> event, String detail, Supplier<Delay> delay) {
+        long begun = nanoTime.getAsLong();
+        boolean happened = event.copy()
+                .thenApply(latency -> true)
+                .completeOnTimeout(false, PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        long millis = TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - begun);
+        Delay why = happened ? new Delay(detail, null) : delay.get();
+        steps.add(new Step(name, happened, millis, why.detail, why.advice));
+        return happened;
+    }
+
+    private static Delay missing(BridgeSnapshot bridge) {
+        String reason = bridge.statusReason();
+        return reason == null
+                ? new Delay("it has not come here", "Of several instances, another one may have it")
+                : new Delay("it has not come here: " + reason, bridge.advice());
+    }
+
+    private static Delay waiting(BridgeSnapshot bridge, String topic, long deadLettersBefore) {
+        String last = bridge.lastDeadLetter();
+        if (bridge.deadLetters() > deadLettersBefore && last != null && last.startsWith(Printable.of(topic) + ": ")) {
+            return new Delay("it is a dead letter: " + last, "Have the remote allow it, then send it again");
+        }
+        String reason = bridge.statusReason();
+        return new Delay(
+                "it waits on disk, one of %,d%s"
+                        .formatted(bridge.enqueue() - bridge.dequeue(), reason == null ? "" : ": " + reason),
+                reason == null ? "It is sent when its turn comes" : bridge.advice());
+    }
+
+    private static SessionSettings session(BrokerSettings broker, ProtocolVersion version, String clientIdPrefix) {
+        if (broker.address() == null) {
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST, "The server comes from " + broker.server() + ", which is not set");
+        }
+        return SessionSettings.ofPublisher(broker, version, clientIdPrefix + "test", Duration.ofMinutes(1));
+    }
+
+    private ResponseEntity<ObjectNode> inTurn(Supplier<List<Step>> trial) {
+        if (!running.tryAcquire()) {
+            throw new ResponseStatusException(
+                    HttpStatus.SERVICE_UNAVAILABLE, "Other connections are being tested; try again");
+        }
+        try {
+            List<Step> steps = trial.get();
+            return PluginApi.json(PluginApi.object()
+                    .put("ok", steps.stream().allMatch(Step::ok))
+                    .putPOJO("steps", steps));
+        } finally {
+            running.release();
+        }
+    }
+}

@@ -1,0 +1,240 @@
+package dev.mqttdq.api.rest;
+
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.security.SecurityConfiguration;
+import dev.mqttdq.bridge.BridgeOperations;
+import dev.mqttdq.egress.DeadLetter;
+import dev.mqttdq.egress.DeadLetters;
+import dev.mqttdq.egress.KeptMessages;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.store.StoredMessages;
+import dev.mqttdq.store.StoredMessages.Found;
+import dev.mqttdq.store.StoredMessages.Page;
+import dev.mqttdq.store.StoredMessages.Place;
+import jakarta.servlet.http.HttpServletRequest;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CoderResult;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The messages of a bridge or message queue of this instance: those that wait, and its dead letters. Looking changes nothing; each
+ * request reads and answers a bounded amount, and says where the next is to go on.
+ */
+abstract class MessagesController {
+
+    @RestController
+    @RequestMapping(PluginApi.BASE + "/bridges/{name}/messages")
+    static class OfBridges extends MessagesController {
+
+        OfBridges(BridgeOperations bridges) {
+            super(bridges::kept);
+        }
+    }
+
+    @RestController
+    @RequestMapping(PluginApi.ROOT + "/queue/{name}/messages")
+    static class OfQueues extends MessagesController {
+
+        OfQueues(MessageQueues queues) {
+            super(queues::kept);
+        }
+    }
+
+    private static final Logger log = LoggerFactory.getLogger(MessagesController.class);
+    private static final String DEAD = "dead";
+    private static final int MOST = 1_000;
+    private static final int SHOWN_BYTES = 4 << 10;
+
+    private final Function<String, KeptMessages> kept;
+
+    private MessagesController(Function<String, KeptMessages> kept) {
+        this.kept = kept;
+    }
+
+    @GetMapping
+    ResponseEntity<ObjectNode> list(
+            @PathVariable String name,
+            @RequestParam(defaultValue = "waiting") String state,
+            @RequestParam(defaultValue = "#") String topic,
+            @RequestParam(defaultValue = "100") int limit,
+            @RequestParam(required = false) @Nullable String cursor,
+            @RequestParam(defaultValue = "start") String payload,
+            HttpServletRequest request) {
+        boolean hidden =
+                SecurityConfiguration.isViewer(request) && !request.isUserInRole(SecurityConfiguration.PAYLOADS);
+        int most = hidden ? 0 : payload.equals("full") ? Integer.MAX_VALUE : SHOWN_BYTES;
+        Page page = messages(name, state)
+                .find(matching(topic), Math.max(1, Math.min(limit, MOST)), cursor == null ? null : place(cursor));
+        List<ObjectNode> found = page.found().stream()
+                .map(one -> json(one, state.equals(DEAD), most))
+                .toList();
+        return PluginApi.json(PluginApi.object()
+                .putPOJO("messages", found)
+                .putPOJO("cursor", page.next() == null ? null : page.next().toString()));
+    }
+
+    /** Sends dead letters again, behind all that waits. */
+    @PostMapping("/resend")
+    ResponseEntity<ObjectNode> resend(
+            @PathVariable String name,
+            @RequestParam(required = false) @Nullable List<String> id,
+            @RequestParam(required = false) @Nullable String topic) {
+        KeptMessages messages = kept.apply(name);
+        ObjectNode done = forAll("resent", messages.deadLetters().messages(), id, topic, messages::resend);
+        log.info("{}: {} dead letters sent again by an operator", name, done.get("resent"));
+        return PluginApi.json(done);
+    }
+
+    /** Deletes messages that are not under way. */
+    @DeleteMapping
+    ResponseEntity<ObjectNode> delete(
+            @PathVariable String name,
+            @RequestParam(defaultValue = "waiting") String state,
+            @RequestParam(required = false) @Nullable List<String> id,
+            @RequestParam(required = false) @Nullable String topic) {
+        StoredMessages messages = messages(name, state);
+        ObjectNode done = forAll(
+                "deleted",
+                messages,
+                id,
+                topic,
+                found -> messages.delete(found.stream().map(Found::place).toList()));
+        log.warn("{}: {} messages ({}) deleted by an operator", name, done.get("deleted"), state);
+        return PluginApi.json(done);
+    }
+
+    /** Does something with the messages of these ids, or with all of a topic filter, a part at a time. */
+    private static ObjectNode forAll(
+            String done,
+            StoredMessages messages,
+            @Nullable List<String> ids,
+            @Nullable String topic,
+            ToIntFunction<List<Found>> action) {
+        if ((ids == null) == (topic == null)) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "Say which: either id, also several, or topic");
+        }
+        int count = 0;
+        if (ids != null) {
+            for (String id : ids) {
+                Place place = place(id);
+                Page page = messages.find(any -> true, 1, place);
+                count += action.applyAsInt(page.found().stream()
+                        .filter(found -> found.place().equals(place))
+                        .toList());
+            }
+            return PluginApi.object().put(done, count);
+        }
+        Page page;
+        Place next = null;
+        do {
+            page = messages.find(matching(topic), MOST, next);
+            count += action.applyAsInt(page.found());
+            next = page.next();
+        } while (next != null);
+        return PluginApi.object().put(done, count);
+    }
+
+    private StoredMessages messages(String name, String state) {
+        return switch (state) {
+            case "waiting" -> kept.apply(name).waiting();
+            case DEAD -> kept.apply(name).deadLetters().messages();
+            default -> throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "state must be waiting or dead");
+        };
+    }
+
+    private static Predicate<BridgeMessage> matching(@Nullable String topic) {
+        try {
+            TopicFilter filter = new TopicFilter(String.valueOf(topic));
+            return message -> filter.matches(message.topic());
+        } catch (IllegalArgumentException e) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "topic must be a topic filter", e);
+        }
+    }
+
+    private static Place place(String text) {
+        Place place = Place.of(text);
+        if (place == null) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "'" + text + "' is no id of a message");
+        }
+        return place;
+    }
+
+    private static ObjectNode json(Found found, boolean dead, int most) {
+        BridgeMessage message = found.stored().message();
+        ObjectNode json = PluginApi.object()
+                .put("id", found.place().toString())
+                .put("topic", message.topic())
+                .put("time", Instant.ofEpochMilli(message.arrivedAtMillis()).toString())
+                .put("size", message.payload().length)
+                .put("qos", message.qos().value())
+                .put("retain", message.retain())
+                .set("properties", properties(message.properties()));
+        payload(json, message.payload(), most);
+        if (dead) {
+            DeadLetter letter = DeadLetters.letter(found.stored());
+            json.put("reason", letter.reason().label())
+                    .put("detail", letter.detail())
+                    .put("attempts", letter.attempts())
+                    .put(
+                            "given_up_at",
+                            Instant.ofEpochMilli(letter.givenUpAtMillis()).toString());
+        }
+        return json;
+    }
+
+    /** Those that the message has. */
+    private static ObjectNode properties(MessageProperties properties) {
+        ObjectNode json = PluginApi.object()
+                .put("message_expiry_interval", properties.messageExpiry())
+                .put("content_type", properties.contentType())
+                .put("response_topic", properties.responseTopic())
+                .put("correlation_data", properties.correlationData())
+                .removeIf(JsonNode::isNull);
+        if (!properties.userProperties().isEmpty()) {
+            json.putPOJO("user_properties", properties.userProperties());
+        }
+        return json;
+    }
+
+    /** As text where it is that, else in Base64; only its beginning where it is longer. */
+    private static void payload(ObjectNode json, byte[] payload, int most) {
+        byte[] shown = payload.length <= most ? payload : Arrays.copyOf(payload, most);
+        String text = text(shown, shown.length < payload.length);
+        json.put("payload", text == null ? Base64.getEncoder().encodeToString(shown) : text)
+                .put("encoding", text == null ? "base64" : "text")
+                .put("truncated", shown.length < payload.length);
+    }
+
+    /** @param cut whether the last character may not be there as a whole; it is left out then */
+    private static @Nullable String text(byte[] bytes, boolean cut) {
+        CharBuffer text = CharBuffer.allocate(bytes.length);
+        CoderResult result = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), text, !cut);
+        return result.isError() ? null : text.flip().toString();
+    }
+}

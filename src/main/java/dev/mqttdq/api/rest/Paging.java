@@ -1,0 +1,77 @@
+package dev.mqttdq.api.rest;
+
+import dev.mqttdq.api.PluginApi;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Which part of all bridges or queues somebody asks for. A cursor is the last name that was given, so that those which come and go
+ * between two questions neither hide nor repeat others.
+ *
+ * @param after the name before the first; empty for the beginning
+ */
+public record Paging(int limit, String after) {
+
+    private static final int MAX_LIMIT = 10_000;
+
+    /** Tells a cursor of ours from other Base64. */
+    private static final String MARK = "after:";
+
+    /** All there are. */
+    public static final Paging ALL = new Paging(Integer.MAX_VALUE, "");
+
+    /**
+     * The part that these parameters mean.
+     *
+     * @throws ResponseStatusException with what is wrong with them
+     */
+    static Paging asked(@Nullable String limit, int defaultLimit, @Nullable String cursor) {
+        int number = limit == null ? defaultLimit : limit.matches("\\d{1,5}") ? Integer.parseInt(limit) : 0;
+        if (limit != null && (number < 1 || number > MAX_LIMIT)) {
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST, "limit must be an integer from 1 to " + MAX_LIMIT);
+        }
+        String mark = cursor == null ? MARK : decoded(cursor);
+        if (!mark.startsWith(MARK)) {
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST, "cursor must be one that an answer before has given");
+        }
+        return new Paging(number, mark.substring(MARK.length()));
+    }
+
+    private static String decoded(String cursor) {
+        try {
+            return new String(Base64.getUrlDecoder().decode(cursor), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            return "";
+        }
+    }
+
+    /**
+     * Puts this part of all into an answer, and how to ask for the next.
+     *
+     * @param all in the order of their names
+     * @param more whether there are more than these
+     */
+    <T> ObjectNode put(
+            ObjectNode answer, String field, List<T> all, Function<T, String> name, Function<T, ?> json, boolean more) {
+        List<T> following =
+                all.stream().filter(one -> name.apply(one).compareTo(after) > 0).toList();
+        List<T> part = following.stream().limit(limit).toList();
+        boolean hasNext = more || following.size() > limit;
+        ObjectNode meta = PluginApi.object().put("hasnext", hasNext);
+        if (hasNext) {
+            String last = MARK + name.apply(part.get(part.size() - 1));
+            meta.put(
+                    "cursor",
+                    Base64.getUrlEncoder().withoutPadding().encodeToString(last.getBytes(StandardCharsets.UTF_8)));
+        }
+        return answer.putPOJO(field, part.stream().map(json).toList()).set("meta", meta);
+    }
+}

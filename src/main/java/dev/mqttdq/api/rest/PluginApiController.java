@@ -1,0 +1,153 @@
+package dev.mqttdq.api.rest;
+
+import dev.mqttdq.api.ConfigurationStates;
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.metrics.Series;
+import dev.mqttdq.api.metrics.SeriesMeters;
+import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.bridge.BridgeStatus;
+import dev.mqttdq.bridge.RuntimeState;
+import dev.mqttdq.bridge.UnknownBridgeException;
+import dev.mqttdq.cluster.ClusterView;
+import dev.mqttdq.cluster.ClusterViews;
+import dev.mqttdq.cluster.LocalNode;
+import dev.mqttdq.cluster.NodeCodec;
+import dev.mqttdq.config.ConfigurationState;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The endpoints that dashboards and scripts written for the plugin know: with the fields that it tells, and no others. Each
+ * answer is one view over all nodes, which ask one another at {@link NodeCodec#PATH}.
+ */
+@RestController
+@RequestMapping(PluginApi.BASE)
+class PluginApiController {
+
+    private static final List<String> BRIDGE_FIELDS = List.of(
+            "name",
+            "config_state",
+            "runtime_state",
+            "status",
+            "status_reason",
+            "enqueue",
+            "dequeue",
+            "publish",
+            "drop",
+            "retried_by_reason",
+            "buffered",
+            "backlog",
+            "inflight");
+    private static final List<String> BUFFER_FIELDS = List.of("index", "status", "buffered");
+    private static final List<String> CONNECTOR_FIELDS = List.of("index", "status", "backlog", "inflight");
+
+    private final ClusterViews views;
+    private final ConfigurationStates configurations;
+    private final LocalNode node;
+
+    PluginApiController(ClusterViews views, ConfigurationStates configurations, LocalNode node) {
+        this.views = views;
+        this.configurations = configurations;
+        this.node = node;
+    }
+
+    @GetMapping("/stats")
+    ResponseEntity<ObjectNode> stats() {
+        ClusterView view = views.current();
+        List<BridgeSnapshot> bridges = view.bridges();
+        return PluginApi.json(PluginApi.object()
+                .set("cluster", PluginApi.cluster(view))
+                .put("uptime_seconds", view.uptimeSeconds())
+                .set("summary", summary(bridges))
+                .putPOJO(
+                        "bridges",
+                        bridges.stream().map(PluginApiController::stats).toList()));
+    }
+
+    @GetMapping("/stats/{bridge}")
+    ResponseEntity<ObjectNode> bridgeStats(@PathVariable String bridge) {
+        ClusterView view = views.current();
+        BridgeSnapshot found = view.bridge(bridge).orElseThrow(() -> new UnknownBridgeException(bridge));
+        return PluginApi.json(
+                PluginApi.object().set("cluster", PluginApi.cluster(view)).set("bridge", stats(found)));
+    }
+
+    private static ObjectNode summary(List<BridgeSnapshot> bridges) {
+        BridgeSnapshot all = bridges.stream().reduce(BridgeSnapshot.missing(""), BridgeSnapshot::plus);
+        return PluginApi.object()
+                .put("bridge_count", bridges.size())
+                .put(
+                        "running_bridge_count",
+                        bridges.stream()
+                                .filter(bridge -> bridge.runtimeState() == RuntimeState.RUNNING)
+                                .count())
+                .put("buffered", all.buffered())
+                .put("backlog", all.backlog())
+                .put("inflight", all.inflight())
+                .put("enqueue", all.enqueue())
+                .put("dequeue", all.dequeue())
+                .put("publish", all.publish())
+                .put("drop", all.drop());
+    }
+
+    private static ObjectNode stats(BridgeSnapshot bridge) {
+        return some(BRIDGE_FIELDS, bridge)
+                .putPOJO("buffers", rows(bridge.name(), BUFFER_FIELDS, bridge.buffers()))
+                .putPOJO("connectors", rows(bridge.name(), CONNECTOR_FIELDS, bridge.connectors()));
+    }
+
+    private static List<ObjectNode> rows(String bridge, List<String> fields, List<?> rows) {
+        return rows.stream()
+                .map(row -> PluginApi.object().put("bridge", bridge).setAll(some(fields, row)))
+                .toList();
+    }
+
+    private static ObjectNode some(List<String> fields, Object snapshot) {
+        return JsonMapper.shared().<ObjectNode>valueToTree(snapshot).retain(fields);
+    }
+
+    /** The service in one word: {@code ok} when every node answered and every bridge is ok or disabled, else {@code degraded}. */
+    @GetMapping("/status")
+    ResponseEntity<ObjectNode> status() {
+        ClusterView view = views.current();
+        ConfigurationState configuration = configurations.current();
+        List<BridgeStatus> bridges =
+                view.bridges().stream().map(BridgeSnapshot::status).toList();
+        boolean ok = view.complete()
+                && List.of(BridgeStatus.OK, BridgeStatus.DISABLED).containsAll(bridges);
+        ObjectNode status = PluginApi.object()
+                .put("plugin", PluginApi.PLUGIN)
+                .set("cluster", PluginApi.cluster(view))
+                .put("status", ok ? "ok" : "degraded")
+                .put("bridge_count", bridges.size());
+        if (configuration.isRejected()) {
+            status.put("config", "rejected").putPOJO("config_problems", PluginApi.problems(configuration.lastReload()));
+        }
+        if (!configuration.warnings().isEmpty()) {
+            status.putPOJO("config_warnings", configuration.warnings());
+        }
+        return PluginApi.json(status);
+    }
+
+    @GetMapping("/metrics")
+    ResponseEntity<byte[]> metrics() {
+        Series.Now now = new Series.Now(views.current(), configurations.current(), List.of());
+        return ResponseEntity.ok()
+                .header(HttpHeaders.CONTENT_TYPE, "text/plain; version=0.0.4")
+                .body(SeriesMeters.text(Series.lines(now, Series.OF_PLUGIN)).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** This node's own bridges, and nobody else's. */
+    @GetMapping("/node")
+    ResponseEntity<byte[]> node() {
+        return PluginApi.json(NodeCodec.write(node.view()));
+    }
+}

@@ -1,0 +1,256 @@
+package dev.mqttdq.api.rest;
+
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.security.SecurityConfiguration;
+import dev.mqttdq.cluster.ClusterView.FailedNode;
+import dev.mqttdq.cluster.LocalNode;
+import dev.mqttdq.cluster.QueueNode;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.queues.Instances;
+import dev.mqttdq.queues.Instances.Answer;
+import dev.mqttdq.queues.Instances.Owner;
+import dev.mqttdq.queues.Instances.Request;
+import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.queues.listener.QueueListener;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+import org.springframework.web.servlet.HandlerInterceptor;
+import org.springframework.web.servlet.HandlerMapping;
+import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
+import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Has each request about a message queue answered by the instance that has the queue. What another instance passes on is answered here
+ * or refused, and never passed on again.
+ */
+@RestController
+class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
+
+    private static final Logger log = LoggerFactory.getLogger(QueueRouting.class);
+    private static final JsonMapper JSON = JsonMapper.shared();
+
+    private final Instances instances;
+    private final MessageQueues queues;
+    private final QueueListener listener;
+    private final LocalNode node;
+
+    QueueRouting(Instances instances, MessageQueues queues, QueueListener listener, LocalNode node) {
+        this.instances = instances;
+        this.queues = queues;
+        this.listener = listener;
+        this.node = node;
+    }
+
+    @Override
+    public void addInterceptors(InterceptorRegistry registry) {
+        registry.addInterceptor(this)
+                .addPathPatterns(
+                        PluginApi.ROOT + "/queue",
+                        PluginApi.ROOT + "/queue/**",
+                        PluginApi.ROOT + "/message_queues/queues/*");
+    }
+
+    @Override
+    public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler)
+            throws IOException {
+        String queue = queue(request);
+        if (queue == null || isHere(queue, request)) {
+            return true;
+        }
+        Answer answer = ofOwner(queue, request, request.getInputStream().readAllBytes());
+        response.setStatus(answer.status());
+        response.setContentType(answer.contentType());
+        if (answer.status() < HttpStatus.BAD_REQUEST.value()) {
+            deleteElsewhere(queue, request);
+        }
+        response.getOutputStream().write(answer.body());
+        return false;
+    }
+
+    @Override
+    public void afterCompletion(
+            HttpServletRequest request, HttpServletResponse response, Object handler, @Nullable Exception failure) {
+        String queue = queue(request);
+        if (queue != null && response.getStatus() < HttpStatus.BAD_REQUEST.value() && !isPassedOn(request)) {
+            deleteElsewhere(queue, request);
+        }
+    }
+
+    /** What is deleted at the owner goes also where the queue was before, or that would still be delivered. */
+    private void deleteElsewhere(String queue, HttpServletRequest request) {
+        if (request.getMethod().equals("DELETE")) {
+            for (CompletableFuture<Answer> former : instances.askFormer(queue, passedOn(request, new byte[0]))) {
+                try {
+                    former.join();
+                } catch (CompletionException e) {
+                    log.warn(
+                            "queue {}: what another instance may still have of it is not deleted: {}",
+                            queue,
+                            reason(e));
+                }
+            }
+        }
+    }
+
+    private static @Nullable String queue(HttpServletRequest request) {
+        Map<?, ?> path = (Map<?, ?>) request.getAttribute(HandlerMapping.URI_TEMPLATE_VARIABLES_ATTRIBUTE);
+        return path != null && path.get("name") instanceof String name ? name : request.getParameter("name");
+    }
+
+    /** What the other instances want to know of this one, and nobody else may. */
+    @GetMapping(QueueNode.PATH)
+    ResponseEntity<QueueNode> node(HttpServletRequest request) {
+        // Who subscribes to a former name is looking for the same queue.
+        List<String> names = queues.queues().stream()
+                .map(queue -> queue.definition().settings())
+                .flatMap(queue -> Stream.of(queue.name(), queue.renamedFrom()))
+                .filter(Objects::nonNull)
+                .toList();
+        return PluginApi.json(new QueueNode(
+                node.instance(),
+                !names.isEmpty(),
+                names.stream()
+                        .filter(name -> instances.ownerOf(name) != Owner.THIS)
+                        .toList(),
+                listener.entrance(request.getServerName().replaceAll("[\\[\\]]", ""))));
+    }
+
+    /** A dead letter of another instance, for a queue that is here. */
+    @PostMapping(QueueNode.PUT)
+    ResponseEntity<Void> put(@RequestParam String name, @RequestBody BridgeMessage message) {
+        queues.put(name, message);
+        return ResponseEntity.noContent().build();
+    }
+
+    /** Those that this instance has for good. */
+    List<QueueView> own() {
+        return queues.queues().stream()
+                .filter(queue -> instances.ownerOf(queue.definition().name()) == Owner.THIS)
+                .toList();
+    }
+
+    /** Whether this instance has the queues of this name. */
+    boolean isHere(String queue, HttpServletRequest request) {
+        Owner owner = instances.ownerOf(queue);
+        if (owner != Owner.THIS && isPassedOn(request)) {
+            if (request.getMethod().equals("DELETE") && queues.find(queue).isPresent()) {
+                return true;
+            }
+            throw new ResponseStatusException(
+                    HttpStatus.SERVICE_UNAVAILABLE,
+                    owner == Owner.UNKNOWN
+                            ? "The instance that has the queue does not find itself in mqtt-dq.cluster.peers"
+                            : "mqtt-dq.cluster.peers is not the same at all instances");
+        }
+        return owner == Owner.THIS;
+    }
+
+    static boolean isPassedOn(HttpServletRequest request) {
+        return request.isUserInRole(SecurityConfiguration.INSTANCE);
+    }
+
+    /** What the instance answers that has a queue. */
+    Answer ofOwner(String queue, HttpServletRequest request, byte[] body) {
+        try {
+            return instances.ask(queue, passedOn(request, body)).join();
+        } catch (CompletionException e) {
+            throw new ResponseStatusException(
+                    HttpStatus.SERVICE_UNAVAILABLE, "The instance that has the queue is away: " + reason(e), e);
+        }
+    }
+
+    /** What all others answer, by address; nobody is asked on behalf of another instance. */
+    Map<String, CompletableFuture<Answer>> ofOthers(HttpServletRequest request, byte[] body) {
+        return isPassedOn(request) ? Map.of() : instances.askOthers(passedOn(request, body));
+    }
+
+    /**
+     * A part of the queues of all instances, each as JSON. Who does not answer is named.
+     *
+     * @param own those of this instance
+     * @param others the same part of those of others, by address
+     */
+    static ObjectNode list(
+            Paging page,
+            List<QueueView> own,
+            Function<QueueView, Map<String, Object>> json,
+            Map<String, CompletableFuture<Answer>> others) {
+        List<JsonNode> queues = own.stream()
+                .filter(queue -> queue.definition().name().compareTo(page.after()) > 0)
+                .limit(page.limit() + 1L)
+                .map(queue -> JSON.<JsonNode>valueToTree(json.apply(queue)))
+                .collect(Collectors.toCollection(ArrayList::new));
+        boolean more = false;
+        List<FailedNode> failed = new ArrayList<>();
+        for (Map.Entry<String, CompletableFuture<Answer>> other : others.entrySet()) {
+            try {
+                Answer answer = other.getValue().join();
+                JsonNode part = JSON.readTree(answer.body());
+                if (answer.status() == 200) {
+                    part.path("data").forEach(queues::add);
+                    more |= part.at("/meta/hasnext").asBoolean(false);
+                } else {
+                    failed.add(new FailedNode(
+                            other.getKey(), "answered " + part.path("message").asString("")));
+                }
+            } catch (CompletionException e) {
+                failed.add(new FailedNode(other.getKey(), reason(e)));
+            }
+        }
+        queues.sort(Comparator.comparing(QueueRouting::name));
+        ObjectNode answer = page.put(PluginApi.object(), "data", queues, QueueRouting::name, Function.identity(), more);
+        if (!failed.isEmpty()) {
+            answer.withObject("/meta").putPOJO("failed_nodes", failed);
+        }
+        return answer;
+    }
+
+    private static String name(JsonNode queue) {
+        return queue.path("name").asString();
+    }
+
+    static String reason(CompletionException failure) {
+        return String.valueOf(NestedExceptionUtils.getMostSpecificCause(failure).getMessage());
+    }
+
+    private static Request passedOn(HttpServletRequest request, byte[] body) {
+        String query = request.getQueryString();
+        return new Request(
+                request.getMethod(),
+                request.getRequestURI().substring(request.getContextPath().length())
+                        + (query == null ? "" : "?" + query),
+                request.getContentType(),
+                body,
+                String.valueOf(request.getRemoteUser()),
+                Stream.of(SecurityConfiguration.VIEWER, SecurityConfiguration.PAYLOADS)
+                        .filter(request::isUserInRole)
+                        .toList());
+    }
+}

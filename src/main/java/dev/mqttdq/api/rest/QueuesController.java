@@ -1,0 +1,335 @@
+package dev.mqttdq.api.rest;
+
+import dev.mqttdq.api.ApiErrors;
+import dev.mqttdq.api.ConfigurationStates;
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.config.MessageQueuesSettings.Options;
+import dev.mqttdq.config.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.validation.MessageQueueReader;
+import dev.mqttdq.lifecycle.History;
+import dev.mqttdq.queues.Instances.Answer;
+import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.queues.QueueRefusedException;
+import dev.mqttdq.queues.QueueRefusedException.Kind;
+import dev.mqttdq.queues.QueueView;
+import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.MissingServletRequestParameterException;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PatchMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The message queues of all instances, under the broker's own paths; {@link QueueRouting} has each answered where it is. A queue is named in the path, or, where its name has a
+ * slash as those of the deprecated {@code $q/} topics do, in the query: {@code /queue?name=…}.
+ */
+@RestController
+@RequestMapping(PluginApi.ROOT)
+class QueuesController {
+
+    private static final Logger log = LoggerFactory.getLogger(QueuesController.class);
+
+    private static final String QUEUES = "/queues";
+    private static final String QUEUES_TOO = "/message_queues/queues";
+    private static final String QUEUE = "/queue/{name}";
+    private static final String QUEUE_TOO = QUEUES_TOO + "/{name}";
+    private static final String ANY_QUEUE = "/queue";
+    private static final String CONFIG = "/queues/config";
+    private static final String CONFIG_TOO = "/message_queues/config";
+
+    private static final int DEFAULT_LIMIT = 100;
+
+    /** No honest queue is longer, in bytes. */
+    private static final int MAX_BODY = 256 << 10;
+
+    private static final Pattern JSON_TYPE = Pattern.compile("(?i)(application/|\\S+\\+)json\\s*(;.*)?");
+    private static final JsonMapper JSON = JsonMapper.builder()
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .build();
+
+    private final MessageQueues queues;
+    private final ConfigurationStates configurations;
+    private final History history;
+    private final EtagResponses polled;
+    private final QueueRouting routing;
+
+    QueuesController(
+            MessageQueues queues,
+            ConfigurationStates configurations,
+            History queueHistory,
+            EtagResponses polled,
+            QueueRouting routing) {
+        this.queues = queues;
+        this.configurations = configurations;
+        this.history = queueHistory;
+        this.polled = polled;
+        this.routing = routing;
+    }
+
+    @GetMapping({QUEUES, QUEUES_TOO})
+    ResponseEntity<byte[]> list(
+            @RequestParam(required = false) @Nullable String limit,
+            @RequestParam(required = false) @Nullable String cursor,
+            HttpServletRequest request) {
+        Paging page = Paging.asked(limit, DEFAULT_LIMIT, cursor);
+        requireEnabled();
+        Map<String, CompletableFuture<Answer>> others = routing.ofOthers(request, new byte[0]);
+        long free = freeBytes();
+        return polled.answer(QueueRouting.list(page, routing.own(), queue -> tree(queue, free), others));
+    }
+
+    @PostMapping({QUEUES, QUEUES_TOO})
+    ResponseEntity<?> create(HttpServletRequest request) throws IOException {
+        Map<String, Object> body = body(request);
+        if (body.get("name") instanceof String name && !routing.isHere(name, request)) {
+            Answer answer = routing.ofOwner(name, request, JSON.writeValueAsBytes(body));
+            return ResponseEntity.status(answer.status())
+                    .header(HttpHeaders.CONTENT_TYPE, answer.contentType())
+                    .body(answer.body());
+        }
+        requireEnabled();
+        // What another instance has made of a subscription may have a name that nobody can give.
+        QueueView created = queues.create(
+                QueueRouting.isPassedOn(request)
+                        ? MessageQueueReader.stored(body)
+                        : MessageQueueReader.created(body, configured().queues()));
+        MessageQueueSettings settings = created.definition().settings();
+        configured().queues().warnings(settings).forEach(text -> log.warn("queue {}: {}", settings.name(), text));
+        Map<String, Object> tree = tree(created, freeBytes());
+        if (!created.stats().localConnected()) {
+            String problem = created.stats().problem();
+            tree.put(
+                    "warnings",
+                    List.of("nothing is stored yet, for the queue has no subscription at the local broker: "
+                            + (problem == null ? "it has not answered" : problem)));
+        }
+        return PluginApi.json(tree);
+    }
+
+    @GetMapping({QUEUE, QUEUE_TOO})
+    ResponseEntity<Map<String, Object>> get(@PathVariable String name) {
+        return json(found(name));
+    }
+
+    @PutMapping({QUEUE, QUEUE_TOO})
+    ResponseEntity<Map<String, Object>> replace(@PathVariable String name, HttpServletRequest request)
+            throws IOException {
+        Map<String, Object> body = body(request);
+        QueueView present = found(name);
+        return json(queues.update(MessageQueueReader.updated(
+                present.definition().settings(), body, configured().queues())));
+    }
+
+    /** Changes only what the body names. */
+    @PatchMapping({QUEUE, QUEUE_TOO})
+    ResponseEntity<Map<String, Object>> change(@PathVariable String name, HttpServletRequest request)
+            throws IOException {
+        Map<String, Object> body = body(request);
+        return json(queues.update(MessageQueueReader.patched(
+                found(name).definition().settings(), body, configured().queues())));
+    }
+
+    @PostMapping(QUEUE + "/pause")
+    ResponseEntity<Void> pause(@PathVariable String name) {
+        queues.pause(name, true);
+        log.info("queue {}: paused by an operator", name);
+        return ResponseEntity.noContent().build();
+    }
+
+    @PostMapping(QUEUE + "/resume")
+    ResponseEntity<Void> resume(@PathVariable String name) {
+        queues.pause(name, false);
+        log.info("queue {}: resumed by an operator", name);
+        return ResponseEntity.noContent().build();
+    }
+
+    @PostMapping(QUEUE + "/rename")
+    ResponseEntity<Map<String, Object>> rename(@PathVariable String name, @RequestParam String to) {
+        requireEnabled();
+        return json(queues.rename(name, to));
+    }
+
+    /** The last day of a queue, a point a minute. */
+    @GetMapping(QUEUE + "/history")
+    ResponseEntity<History.Day> history(@PathVariable String name) {
+        return PluginApi.json(history.of(found(name).definition().name()));
+    }
+
+    @GetMapping(QUEUE + "/consumers")
+    ResponseEntity<ObjectNode> consumers(@PathVariable String name) {
+        return PluginApi.json(PluginApi.object().putPOJO("data", queues.consumers(name)));
+    }
+
+    @DeleteMapping({QUEUE, QUEUE_TOO})
+    ResponseEntity<Void> delete(@PathVariable String name) {
+        requireEnabled();
+        queues.delete(name);
+        return ResponseEntity.noContent().build();
+    }
+
+    @GetMapping(ANY_QUEUE)
+    ResponseEntity<Map<String, Object>> getAny(@RequestParam String name) {
+        return get(name);
+    }
+
+    @PutMapping(ANY_QUEUE)
+    ResponseEntity<Map<String, Object>> replaceAny(@RequestParam String name, HttpServletRequest request)
+            throws IOException {
+        return replace(name, request);
+    }
+
+    @DeleteMapping(ANY_QUEUE)
+    ResponseEntity<Void> deleteAny(@RequestParam String name) {
+        return delete(name);
+    }
+
+    @GetMapping({CONFIG, CONFIG_TOO})
+    ResponseEntity<Map<String, Object>> options() {
+        Options options = queues.options();
+        Map<String, Object> tree = EffectiveConfiguration.options(options);
+        tree.put("source", options.equals(configured().queues().options()) ? "configuration" : "rest");
+        return PluginApi.json(tree);
+    }
+
+    /** At all instances, for each decides by them about the queues that it has. */
+    @PutMapping({CONFIG, CONFIG_TOO})
+    ResponseEntity<Void> replaceOptions(HttpServletRequest request) throws IOException {
+        Map<String, Object> body = body(request);
+        queues.options(
+                MessageQueueReader.options(queues.options(), body, configured().queues()));
+        List<String> failed = new ArrayList<>();
+        routing.ofOthers(request, JSON.writeValueAsBytes(body)).forEach((peer, asked) -> {
+            try {
+                Answer answer = asked.join();
+                if (answer.status() != HttpStatus.NO_CONTENT.value()) {
+                    failed.add(peer + " answered " + new String(answer.body(), StandardCharsets.UTF_8));
+                }
+            } catch (CompletionException e) {
+                failed.add(QueueRouting.reason(e));
+            }
+        });
+        if (!failed.isEmpty()) {
+            throw new ResponseStatusException(
+                    HttpStatus.SERVICE_UNAVAILABLE, "Done, but not everywhere: " + String.join("; ", failed));
+        }
+        return ResponseEntity.noContent().build();
+    }
+
+    @ExceptionHandler
+    ResponseEntity<ObjectNode> invalid(InvalidConfigurationException invalid) {
+        // Every problem also in the message, for those who look at nothing else.
+        return ApiErrors.answer(
+                invalid, invalid.problems().stream().map(Problem::toString).collect(Collectors.joining("; ")));
+    }
+
+    @ExceptionHandler
+    ResponseEntity<ObjectNode> nameless(MissingServletRequestParameterException missing) {
+        return ApiErrors.answer(HttpStatus.BAD_REQUEST, missing.getParameterName() + ": is required");
+    }
+
+    /** The JSON object in a request, whatever its member names. */
+    private static Map<String, Object> body(HttpServletRequest request) throws IOException {
+        String type = request.getContentType();
+        if (type != null && !JSON_TYPE.matcher(type).matches()) {
+            throw new ResponseStatusException(
+                    HttpStatus.UNSUPPORTED_MEDIA_TYPE, "The body must be application/json, as Content-Type tells");
+        }
+        byte[] bytes = request.getInputStream().readNBytes(MAX_BODY + 1);
+        if (bytes.length > MAX_BODY) {
+            throw new ResponseStatusException(
+                    HttpStatus.CONTENT_TOO_LARGE, "The body must have at most " + MAX_BODY + " bytes");
+        }
+        try {
+            if (JSON.readValue(bytes, Object.class) instanceof Map<?, ?> map) {
+                Map<String, Object> body = new LinkedHashMap<>();
+                map.forEach((key, value) -> body.put(String.valueOf(key), value));
+                return body;
+            }
+        } catch (JacksonException e) {
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST,
+                    "The body is no JSON, from line %d, column %d on"
+                            .formatted(
+                                    e.getLocation().getLineNr(), e.getLocation().getColumnNr()),
+                    e);
+        }
+        throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "The body must be a JSON object");
+    }
+
+    private QueueView found(String name) {
+        requireEnabled();
+        return queues.find(name)
+                .orElseThrow(() -> new QueueRefusedException(Kind.NOT_FOUND, "Message queue not found"));
+    }
+
+    private void requireEnabled() {
+        if (queues.options().enable() == Switch.OFF) {
+            throw new QueueRefusedException(Kind.NOT_ENABLED, "Not enabled");
+        }
+    }
+
+    private Configuration configured() {
+        return configurations.current().configuration();
+    }
+
+    private ResponseEntity<Map<String, Object>> json(QueueView queue) {
+        return PluginApi.json(tree(queue, freeBytes()));
+    }
+
+    /** Of the volume that all queues lie on. */
+    private long freeBytes() {
+        return configured().messageQueuesDir().toFile().getUsableSpace();
+    }
+
+    /** Its settings as they are given back, and how it is doing. */
+    private Map<String, Object> tree(QueueView queue, long freeBytes) {
+        Configuration configuration = configured();
+        MessageQueueSettings settings = queue.definition().settings();
+        boolean declared = queue.definition().declared();
+        Map<String, Object> tree =
+                EffectiveConfiguration.queue(settings, declared ? configuration.variables() : Map.of());
+        tree.put("declared", declared);
+        if (configuration.cluster().enabled()) {
+            tree.put("node", configuration.nodeName());
+        }
+        tree.put("stats", queue.stats());
+        tree.put("free_bytes", freeBytes);
+        List<String> warnings = configuration.queues().warnings(settings);
+        if (!warnings.isEmpty()) {
+            tree.put("warnings", warnings);
+        }
+        return tree;
+    }
+}

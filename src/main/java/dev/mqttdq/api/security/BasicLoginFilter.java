@@ -1,0 +1,150 @@
+package dev.mqttdq.api.security;
+
+import dev.mqttdq.api.ApiErrors;
+import dev.mqttdq.login.Logins;
+import dev.mqttdq.login.Logins.Attempt;
+import dev.mqttdq.login.Logins.Outcome;
+import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.message.Printable;
+import io.micrometer.core.instrument.Counter;
+import jakarta.servlet.AsyncContext;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.security.authentication.BadCredentialsException;
+import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
+import org.springframework.security.core.context.SecurityContext;
+import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.security.core.userdetails.UserDetails;
+import org.springframework.security.core.userdetails.UserDetailsService;
+import org.springframework.security.core.userdetails.UsernameNotFoundException;
+import org.springframework.security.web.authentication.www.BasicAuthenticationConverter;
+import org.springframework.security.web.context.RequestAttributeSecurityContextRepository;
+import org.springframework.web.filter.OncePerRequestFilter;
+
+/**
+ * HTTP Basic (RFC 7617) over {@link Logins}. A login that has to wait, for the slow hash or because it is refused, keeps no
+ * thread meanwhile.
+ */
+final class BasicLoginFilter extends OncePerRequestFilter {
+
+    /** What a browser asks its user for. */
+    private static final String CHALLENGE = "Basic realm=\"mqtt-dq\", charset=\"UTF-8\"";
+
+    private static final Logger log = LoggerFactory.getLogger(BasicLoginFilter.class);
+    private static final long PATIENCE_SECONDS = 10;
+
+    private final UserDetailsService users;
+    private final Logins logins;
+    private final Counter refused;
+    private final RepeatedWarning warning;
+    private final BasicAuthenticationConverter basic = new BasicAuthenticationConverter();
+    private final RequestAttributeSecurityContextRepository contexts = new RequestAttributeSecurityContextRepository();
+
+    BasicLoginFilter(UserDetailsService users, Logins logins, Counter refused, RepeatedWarning warning) {
+        this.users = users;
+        this.logins = logins;
+        this.refused = refused;
+        this.warning = warning;
+    }
+
+    @Override
+    protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            throws ServletException, IOException {
+        UsernamePasswordAuthenticationToken login;
+        try {
+            login = basic.convert(request);
+        } catch (BadCredentialsException e) {
+            refuse(response, HttpStatus.UNAUTHORIZED);
+            return;
+        }
+        if (login == null) {
+            chain.doFilter(request, response);
+            return;
+        }
+        UserDetails user = user(login.getName());
+        Attempt attempt = new Attempt(
+                user == null ? login.getName() : user.getUsername(),
+                String.valueOf(login.getCredentials()),
+                request.getRemoteAddr());
+        CompletableFuture<Outcome> check = logins.check(attempt, user == null ? null : user.getPassword());
+        if (user != null && check.getNow(Outcome.WRONG) == Outcome.ADMITTED) {
+            SecurityContextHolder.setContext(admit(user, request, response));
+            chain.doFilter(request, response);
+            return;
+        }
+        AsyncContext later = request.startAsync();
+        // Sooner than the server gives up what is not done.
+        var unused = check.completeOnTimeout(Outcome.BUSY, PATIENCE_SECONDS, TimeUnit.SECONDS)
+                .thenAccept(outcome -> {
+                    if (user != null && outcome == Outcome.ADMITTED) {
+                        admit(user, request, response);
+                        later.dispatch();
+                    } else {
+                        report(attempt, outcome);
+                        try {
+                            refuse(response, status(outcome));
+                        } finally {
+                            later.complete();
+                        }
+                    }
+                });
+    }
+
+    private @Nullable UserDetails user(String name) {
+        try {
+            return users.loadUserByUsername(name);
+        } catch (UsernameNotFoundException e) {
+            return null;
+        }
+    }
+
+    /** For this request, when it is dispatched anew. */
+    private SecurityContext admit(UserDetails user, HttpServletRequest request, HttpServletResponse response) {
+        SecurityContext context = SecurityContextHolder.createEmptyContext();
+        context.setAuthentication(UsernamePasswordAuthenticationToken.authenticated(user, null, user.getAuthorities()));
+        contexts.saveContext(context, request, response);
+        return context;
+    }
+
+    private void report(Attempt attempt, Outcome outcome) {
+        refused.increment();
+        warning.warn(suppressed -> log.warn(
+                "API: login of {} refused: {}; {} more since the last line",
+                Printable.of(attempt.toString()),
+                outcome,
+                suppressed));
+    }
+
+    private static HttpStatus status(Outcome outcome) {
+        return switch (outcome) {
+            case TOO_MANY_FAILURES -> HttpStatus.TOO_MANY_REQUESTS;
+            case BUSY -> HttpStatus.SERVICE_UNAVAILABLE;
+            default -> HttpStatus.UNAUTHORIZED;
+        };
+    }
+
+    static void refuse(HttpServletResponse response, HttpStatus status) {
+        if (status == HttpStatus.UNAUTHORIZED) {
+            response.setHeader(HttpHeaders.WWW_AUTHENTICATE, CHALLENGE);
+        }
+        ApiErrors.write(
+                response,
+                status,
+                switch (status) {
+                    case UNAUTHORIZED -> "A login is needed: HTTP Basic with the name and password of the service";
+                    case FORBIDDEN -> "This login may not do that, or a page of another site asks for it";
+                    case TOO_MANY_REQUESTS -> "Too many wrong passwords; try again in a minute";
+                    default -> "Too many logins at the same time; try again";
+                });
+    }
+}

@@ -1,0 +1,198 @@
+package dev.mqttdq.api.security;
+
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.cluster.NodeCodec;
+import dev.mqttdq.cluster.PeerAccess;
+import dev.mqttdq.cluster.QueueNode;
+import dev.mqttdq.login.Logins;
+import dev.mqttdq.loop.RepeatedWarning;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
+import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.config.annotation.web.configurers.CsrfConfigurer;
+import org.springframework.security.config.http.SessionCreationPolicy;
+import org.springframework.security.core.authority.SimpleGrantedAuthority;
+import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.security.core.context.SecurityContextImpl;
+import org.springframework.security.core.userdetails.User;
+import org.springframework.security.core.userdetails.UserDetailsService;
+import org.springframework.security.core.userdetails.UsernameNotFoundException;
+import org.springframework.security.crypto.factory.PasswordEncoderFactories;
+import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.access.intercept.AuthorizationFilter;
+import org.springframework.security.web.authentication.www.BasicAuthenticationFilter;
+
+/**
+ * HTTP Basic on everything, on both ports, but for health and Prometheus metrics on the management port, and for what other
+ * instances ask with the secret that they share. The operator is {@code spring.security.user}; without a configured password
+ * Spring Boot makes one up at each start and logs it once. {@code mqtt-dq.viewer} may only look.
+ */
+@Configuration(proxyBeanMethods = false)
+public class SecurityConfiguration {
+
+    /** The role of a viewer that sees what is in messages. */
+    public static final String PAYLOADS = "PAYLOADS";
+
+    public static final String VIEWER = "VIEWER";
+
+    /** The role of another instance that passes on what somebody asks about a message queue, beside the roles of him. */
+    public static final String INSTANCE = "INSTANCE";
+
+    private static final Set<String> READS = Set.of("GET", "HEAD", "OPTIONS");
+
+    /** The page brings everything with it. */
+    private static final String PAGE_POLICY =
+            "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+
+    @Bean
+    SecurityFilterChain securityFilterChain(
+            HttpSecurity http,
+            UserDetailsService operators,
+            Environment environment,
+            AuditLog audit,
+            PeerAccess peers,
+            MeterRegistry meters,
+            LongSupplier nanoTime) {
+        Logins logins = new Logins(
+                "api-login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), nanoTime, Logins.DELAY);
+        UserDetailsService users = withViewer(operators, environment);
+        Counter refused = Counter.builder("mqtt_dq_api_refused_logins")
+                .description("Requests with a login that was refused")
+                .register(meters);
+        return http.authorizeHttpRequests(
+                        requests -> requests.requestMatchers(SecurityConfiguration::isWriteFromElsewhere)
+                                .denyAll()
+                                .requestMatchers(EndpointRequest.to("health", "prometheus"))
+                                .permitAll()
+                                .requestMatchers(request -> isPeer(request, peers))
+                                .permitAll()
+                                .requestMatchers(QueueNode.PATH, QueueNode.PUT)
+                                .hasRole(INSTANCE)
+                                .requestMatchers(request -> !isRead(request) && isViewer(request))
+                                .denyAll()
+                                .anyRequest()
+                                .authenticated())
+                .addFilterBefore(
+                        (request, response, chain) -> {
+                            letInstanceIn((HttpServletRequest) request, peers);
+                            chain.doFilter(request, response);
+                        },
+                        AuthorizationFilter.class)
+                .addFilterAfter(
+                        (request, response, chain) -> {
+                            chain.doFilter(request, response);
+                            note((HttpServletRequest) request, (HttpServletResponse) response, audit);
+                        },
+                        AuthorizationFilter.class)
+                .addFilterAt(
+                        new BasicLoginFilter(users, logins, refused, new RepeatedWarning(nanoTime)),
+                        BasicAuthenticationFilter.class)
+                .exceptionHandling(handling -> handling.authenticationEntryPoint((request, response, failure) ->
+                                BasicLoginFilter.refuse(response, HttpStatus.UNAUTHORIZED))
+                        .accessDeniedHandler((request, response, failure) ->
+                                BasicLoginFilter.refuse(response, HttpStatus.FORBIDDEN)))
+                .sessionManagement(session -> session.sessionCreationPolicy(SessionCreationPolicy.STATELESS))
+                .csrf(CsrfConfigurer::disable)
+                .headers(headers -> headers.contentSecurityPolicy(policy -> policy.policyDirectives(PAGE_POLICY)))
+                .build();
+    }
+
+    private static void note(HttpServletRequest request, HttpServletResponse response, AuditLog audit) {
+        String query = request.getQueryString() == null ? "" : "?" + request.getQueryString();
+        Object what = request.getAttribute(AuditLog.WHAT);
+        if (!isRead(request) && !isTrial(request) && response.getStatus() < HttpStatus.BAD_REQUEST.value()) {
+            audit.note(
+                    String.valueOf(request.getRemoteUser()),
+                    request.getRemoteAddr(),
+                    request.getMethod() + " " + request.getServletPath() + query + (what == null ? "" : " " + what));
+        }
+    }
+
+    /** Whether a request only tries a configuration or a remote, or brings a dead letter; others may have the same words in a name. */
+    private static boolean isTrial(HttpServletRequest request) {
+        String path = request.getServletPath();
+        return path.startsWith(PluginApi.BASE + "/config") && "true".equals(request.getParameter("dry_run"))
+                || path.matches(PluginApi.BASE + "/remotes/[^/]+/test")
+                || path.equals(QueueNode.PUT);
+    }
+
+    /** Somebody with the operator's name is the operator. */
+    private static UserDetailsService withViewer(UserDetailsService operators, Environment environment) {
+        String viewer = environment.getProperty("mqtt-dq.viewer.username", "");
+        String password = environment.getProperty("mqtt-dq.viewer.password", "");
+        boolean payloads = environment.getProperty("mqtt-dq.viewer.payloads", Boolean.class, false);
+        return name -> {
+            try {
+                return operators.loadUserByUsername(name);
+            } catch (UsernameNotFoundException e) {
+                if (password.isEmpty() || !viewer.equals(name)) {
+                    throw e;
+                }
+                return User.withUsername(viewer)
+                        .password(password.startsWith("{") ? password : "{noop}" + password)
+                        .roles(payloads ? new String[] {VIEWER, PAYLOADS} : new String[] {VIEWER})
+                        .build();
+            }
+        };
+    }
+
+    private static boolean isRead(HttpServletRequest request) {
+        return READS.contains(request.getMethod());
+    }
+
+    public static boolean isViewer(HttpServletRequest request) {
+        return request.isUserInRole(VIEWER);
+    }
+
+    /** Another instance, which gets to read what this one says of itself, and nothing else. */
+    private static boolean isPeer(HttpServletRequest request, PeerAccess peers) {
+        return request.getMethod().equals("GET")
+                && request.getServletPath().equals(NodeCodec.PATH)
+                && peers.admits(request.getHeader(HttpHeaders.AUTHORIZATION));
+    }
+
+    /** Whoever asks another instance about message queues is here who he is there. */
+    private static void letInstanceIn(HttpServletRequest request, PeerAccess peers) {
+        String user = request.getHeader(PeerAccess.USER);
+        if (user == null
+                || !request.getServletPath().matches(PluginApi.ROOT + "/(queue|queues|message_queues)(/.*)?")
+                || !peers.admits(request.getHeader(HttpHeaders.AUTHORIZATION))) {
+            return;
+        }
+        String roles = Objects.requireNonNullElse(request.getHeader(PeerAccess.ROLES), "");
+        List<SimpleGrantedAuthority> authorities = Stream.concat(Stream.of(INSTANCE), Stream.of(roles.split(",")))
+                .map(role -> new SimpleGrantedAuthority("ROLE_" + role))
+                .toList();
+        SecurityContextHolder.setContext(new SecurityContextImpl(UsernamePasswordAuthenticationToken.authenticated(
+                URLDecoder.decode(user, StandardCharsets.UTF_8), null, authorities)));
+    }
+
+    /**
+     * A browser sends the login it has with every request to us, also with those that another site's page makes. Only the
+     * host is compared: a proxy in front may speak another scheme.
+     */
+    private static boolean isWriteFromElsewhere(HttpServletRequest request) {
+        String origin = request.getHeader(HttpHeaders.ORIGIN);
+        if (origin == null || isRead(request)) {
+            return false;
+        }
+        String host = request.getHeader(HttpHeaders.HOST);
+        return !origin.substring(origin.indexOf("//") + 2).equalsIgnoreCase(host);
+    }
+}

@@ -1,0 +1,120 @@
+package dev.mqttdq.api.server;
+
+import dev.mqttdq.api.ApiErrors;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.concurrent.Semaphore;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.connector.Response;
+import org.apache.catalina.valves.ValveBase;
+import org.apache.coyote.ActionCode;
+import org.apache.coyote.InputBuffer;
+import org.apache.coyote.http11.filters.IdentityInputFilter;
+import org.apache.tomcat.util.net.ApplicationBufferHandler;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.server.ResponseStatusException;
+
+/**
+ * What a request may take of its port, before anybody has looked at who sends it. A quarter of the threads is for the kubelet's
+ * probes alone, and one for requests whose body is still to come; who finds none among the others gets a 503. A body is read up
+ * to 4 MB, and only if somebody wants it: the login does not.
+ */
+final class AdmissionValve extends ValveBase {
+
+    /** No honest configuration is longer. */
+    private static final int MAX_BODY = 4 << 20;
+
+    private final Semaphore reading;
+    private final Semaphore withBody;
+    private final Semaphore lingering;
+
+    AdmissionValve(int threads) {
+        super(true);
+        reading = new Semaphore(threads - 2 * (threads / 4));
+        withBody = new Semaphore(threads / 4);
+        lingering = new Semaphore(threads / 8);
+    }
+
+    @Override
+    public void invoke(Request request, Response response) throws IOException, ServletException {
+        Semaphore threads = request.isFinished() ? reading : withBody;
+        if (isProbe(request)) {
+            getNext().invoke(request, response);
+        } else if (threads.tryAcquire()) {
+            try {
+                serve(request, response);
+            } finally {
+                threads.release();
+            }
+        } else {
+            ApiErrors.write(
+                    (HttpServletResponse) response.getResponse(),
+                    HttpStatus.SERVICE_UNAVAILABLE,
+                    "Too many requests at the same time; try again");
+            hangUp(request, response);
+        }
+    }
+
+    /** Nothing of it takes time: it has no body, and no password to be checked. */
+    private static boolean isProbe(Request request) {
+        String path = request.getRequestURI();
+        // Who does not speak HTTP asks for none.
+        return path != null
+                && (path.endsWith("/health/liveness") || path.endsWith("/health/readiness"))
+                && request.isFinished()
+                && request.getHeader(HttpHeaders.AUTHORIZATION) == null;
+    }
+
+    private void serve(Request request, Response response) throws IOException, ServletException {
+        org.apache.coyote.Request raw = request.getCoyoteRequest();
+        InputBuffer body = raw.getInputBuffer();
+        raw.setInputBuffer(new BoundedBody(raw, body));
+        try {
+            getNext().invoke(request, response);
+        } finally {
+            raw.setInputBuffer(body);
+        }
+        if (!request.isAsync() && !request.isFinished()) {
+            response.finishResponse();
+            if (!raw.hasExpectation() && lingering.tryAcquire()) {
+                try {
+                    discard(raw);
+                } finally {
+                    lingering.release();
+                }
+            }
+            hangUp(request, response);
+        }
+    }
+
+    /** Who is still sending when the connection ends may never see the answer. A few can be waited for. */
+    private static void discard(org.apache.coyote.Request request) throws IOException {
+        ApplicationBufferHandler nowhere = new IdentityInputFilter(0);
+        while (!request.isFinished() && request.getBytesRead() < 2 * MAX_BODY && request.doRead(nowhere) > 0) {}
+    }
+
+    /** Tomcat would wait for the rest of the body, with a thread. */
+    private static void hangUp(Request request, Response response) throws IOException {
+        response.finishResponse();
+        request.getCoyoteRequest().action(ActionCode.DISABLE_SWALLOW_INPUT, null);
+    }
+
+    private record BoundedBody(org.apache.coyote.Request request, InputBuffer body) implements InputBuffer {
+
+        @Override
+        public int doRead(ApplicationBufferHandler handler) throws IOException {
+            if (Math.max(request.getContentLengthLong(), request.getBytesRead()) > MAX_BODY) {
+                throw new ResponseStatusException(
+                        HttpStatus.CONTENT_TOO_LARGE, "The body must have at most " + MAX_BODY + " bytes");
+            }
+            return body.doRead(handler);
+        }
+
+        @Override
+        public int available() {
+            return body.available();
+        }
+    }
+}

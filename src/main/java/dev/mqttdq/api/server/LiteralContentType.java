@@ -1,0 +1,36 @@
+package dev.mqttdq.api.server;
+
+import dev.mqttdq.api.PluginApi;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServletResponseWrapper;
+import java.io.IOException;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.connector.Response;
+import org.apache.catalina.valves.ValveBase;
+
+/**
+ * Sends {@link PluginApi#JSON} to the letter. Tomcat takes the charset apart from the type and puts both together again
+ * without the space; scripts that compare the plugin's header as a string would take no notice of what the standard says
+ * about that. Only the connector's own response can be told the whole header.
+ */
+final class LiteralContentType extends ValveBase {
+
+    LiteralContentType() {
+        super(true);
+    }
+
+    @Override
+    public void invoke(Request request, Response response) throws IOException, ServletException {
+        response.setResponse(new HttpServletResponseWrapper(response.getResponse()) {
+            @Override
+            public void addHeader(String name, String value) {
+                if (PluginApi.JSON.equals(value)) {
+                    response.getCoyoteResponse().setContentTypeNoCharset(value);
+                } else {
+                    super.addHeader(name, value);
+                }
+            }
+        });
+        getNext().invoke(request, response);
+    }
+}

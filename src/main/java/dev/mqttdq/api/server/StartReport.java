@@ -1,0 +1,54 @@
+package dev.mqttdq.api.server;
+
+import dev.mqttdq.api.ConfigurationStates;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.queues.MessageQueues;
+import jakarta.annotation.PreDestroy;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.env.Environment;
+import org.springframework.stereotype.Component;
+
+/** Says in the log what has been started, and when it has ended: who reads it first wants to know where to look next. */
+@Component
+class StartReport {
+
+    private static final Logger log = LoggerFactory.getLogger(StartReport.class);
+
+    private final ConfigurationStates configurations;
+    private final MessageQueues queues;
+    private final Environment environment;
+
+    StartReport(ConfigurationStates configurations, MessageQueues queues, Environment environment) {
+        this.configurations = configurations;
+        this.queues = queues;
+        this.environment = environment;
+    }
+
+    @EventListener(ApplicationReadyEvent.class)
+    void started() {
+        ConfigurationState state = configurations.current();
+        Configuration configuration = state.configuration();
+        log.info(
+                "mqtt-dq {} on Java {}, process {}: configuration from {}, messages in {}",
+                environment.getProperty("spring.application.version", "(not built)"),
+                Runtime.version().feature(),
+                ProcessHandle.current().pid(),
+                state.source(),
+                configuration.dataDir().toAbsolutePath());
+        log.info(
+                "page and REST on port {}, health and metrics on port {}; bridges: {}, message queues: {}",
+                environment.getProperty("local.server.port"),
+                environment.getProperty("local.management.port"),
+                configuration.bridges().size(),
+                queues.queues().size());
+    }
+
+    @PreDestroy
+    void stopped() {
+        log.info("mqtt-dq has stopped");
+    }
+}

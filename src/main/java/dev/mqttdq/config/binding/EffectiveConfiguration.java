@@ -1,0 +1,186 @@
+package dev.mqttdq.config.binding;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.config.MessageQueuesSettings.Options;
+import dev.mqttdq.config.ProxyAddress;
+import dev.mqttdq.config.Secret;
+import dev.mqttdq.config.ServerAddress;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.message.TopicPrefix;
+import dev.mqttdq.message.TopicTemplate;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/**
+ * A configuration as a plain tree of maps, lists, texts, numbers and booleans, for JSON: every default filled in, the names of the
+ * configuration, secrets masked, and <code>${EMQXDQ_NAME}</code> where a value came from that variable. Given back as
+ * configuration it means the same, but for the masks.
+ */
+public final class EffectiveConfiguration {
+
+    private final Path dataDir;
+    private final Map<String, String> variables;
+
+    private EffectiveConfiguration(Path dataDir, Map<String, String> variables) {
+        this.dataDir = dataDir;
+        this.variables = variables;
+    }
+
+    /** {@code {"generation": …, "source": …, "bridges": …, "remotes": …, "queues": …}}. */
+    public static Map<String, Object> of(ConfigurationState state) {
+        Map<String, Object> tree = new LinkedHashMap<>();
+        tree.put("generation", state.generation());
+        tree.put("source", state.source());
+        tree.putAll(of(state.configuration()));
+        return tree;
+    }
+
+    /** {@code {"bridges": …, "remotes": …, "queues": …}}; directories below the data directory are relative to it. */
+    public static Map<String, Object> of(Configuration configuration) {
+        Map<String, Object> all = all(configuration, configuration.variables());
+        Map<String, Object> tree = new LinkedHashMap<>();
+        List.of("bridges", "remotes", "queues").forEach(key -> tree.put(key, Objects.requireNonNull(all.get(key))));
+        return tree;
+    }
+
+    /** Everything there is to configure, with these names of variables instead of values. */
+    public static Map<String, Object> all(Configuration configuration, Map<String, String> variables) {
+        return new EffectiveConfiguration(configuration.dataDir(), variables).tree(Settings.ALL, configuration, "");
+    }
+
+    /** The fields of one bridge, its directory absolute. */
+    public static Map<String, Object> bridge(Configuration configuration, BridgeSettings bridge) {
+        return new EffectiveConfiguration(Path.of(""), configuration.variables())
+                .tree(new Settings<>(BridgeSettings.class), bridge, SettingsTree.item("bridges", bridge.name()));
+    }
+
+    /** The fields of a remote, or of the local broker. */
+    public static Map<String, Object> broker(Configuration configuration, BrokerSettings broker) {
+        return new EffectiveConfiguration(Path.of(""), configuration.variables())
+                .tree(new Settings<>(BrokerSettings.class), broker, broker.key());
+    }
+
+    /**
+     * One queue with its name; the key expression only where it is of effect.
+     *
+     * @param variables those of the configuration that declares it; none where it has to be read again
+     */
+    public static Map<String, Object> queue(MessageQueueSettings queue, Map<String, String> variables) {
+        Map<String, Object> tree = new LinkedHashMap<>();
+        tree.put("name", queue.name());
+        tree.putAll(new EffectiveConfiguration(Path.of(""), variables)
+                .tree(Settings.QUEUE, queue, SettingsTree.item("queues.declare", queue.name())));
+        return tree;
+    }
+
+    /** The options of message queues, as {@code /queues/config} shows them. */
+    public static Map<String, Object> options(Options options) {
+        return new EffectiveConfiguration(Path.of(""), Map.of()).tree(new Settings<>(Options.class), options, "");
+    }
+
+    private Map<String, Object> tree(Settings<?> settings, Object record, String path) {
+        Map<String, Object> tree = new LinkedHashMap<>();
+        settings.byKey().forEach((key, setting) -> {
+            Object value = setting.value(record);
+            if (setting.form() == Setting.Form.OPTION) {
+                if (value == null) {
+                    SettingsTree.put(tree, key, false);
+                }
+            } else if (value != null) {
+                String place = SettingsTree.dotted(path, key);
+                Object written = written(setting, value, place);
+                // Everybody meets those of the local broker.
+                boolean isQuiet = setting.quiet() && !place.startsWith("local.");
+                if (!isQuiet || !written.toString().equals(setting.byDefault())) {
+                    SettingsTree.put(tree, key, written);
+                }
+            }
+        });
+        return tree;
+    }
+
+    private Object written(Setting setting, Object value, String key) {
+        if (value instanceof Map<?, ?> items) {
+            Map<String, Object> map = new TreeMap<>();
+            items.forEach((name, item) ->
+                    map.put(name.toString(), item(setting, item, SettingsTree.item(key, name.toString()))));
+            return map;
+        }
+        if (value instanceof List<?> items && setting.hasItems()) {
+            return IntStream.range(0, items.size())
+                    .mapToObj(i -> item(setting, items.get(i), key + "[" + i + "]"))
+                    .toList();
+        }
+        return item(setting, value, key);
+    }
+
+    private Object item(Setting setting, Object value, String key) {
+        if (setting.below() != null) {
+            return tree(setting.below(), value, key);
+        }
+        if (value instanceof Secret) {
+            return value.toString();
+        }
+        // A file that is moved to another data directory goes on meaning the same.
+        boolean isInside = value instanceof Path path && path.startsWith(dataDir) && !path.equals(dataDir);
+        String variable = variables.get(key);
+        return variable == null ? plain(setting, isInside ? dataDir.relativize((Path) value) : value) : variable;
+    }
+
+    private static Object plain(Setting setting, Object value) {
+        if (value instanceof Duration duration) {
+            return setting.key().endsWith("_s") ? duration.toSeconds() : duration.toMillis();
+        }
+        if (value instanceof Long size) {
+            boolean isLimit = setting.byDefault().equals(SettingType.INFINITY);
+            return !isLimit ? ByteSize.format(size) : size == Long.MAX_VALUE ? SettingType.INFINITY : size;
+        }
+        if (value instanceof List<?> several) {
+            return several.stream().map(one -> plain(setting, one)).toList();
+        }
+        if (value instanceof BrokerSettings broker) {
+            return broker.name();
+        }
+        if (value instanceof ServerAddress address) {
+            return address.written();
+        }
+        if (value instanceof ProxyAddress proxy) {
+            return proxy.written();
+        }
+        if (value instanceof TopicFilter filter) {
+            return filter.value();
+        }
+        if (value instanceof TopicFilters filters) {
+            List<String> all = filters.all().stream().map(TopicFilter::value).toList();
+            return all.size() == 1 ? all.get(0) : all;
+        }
+        if (value instanceof TopicPrefix prefix) {
+            return prefix.value();
+        }
+        if (value instanceof TopicTemplate template) {
+            return template.value();
+        }
+        boolean isChoice = Objects.requireNonNull(setting.type()).kind() == SettingType.Kind.CHOICE;
+        return isChoice
+                ? asNumberOrBoolean(SettingType.label(value))
+                : value instanceof Boolean || value instanceof Integer ? value : value.toString();
+    }
+
+    /** A text as JSON would have it. */
+    public static Object asNumberOrBoolean(String text) {
+        return text.matches("-?\\d{1,9}")
+                ? Integer.valueOf(text)
+                : text.equals("true") || text.equals("false") ? Boolean.valueOf(text) : text;
+    }
+}

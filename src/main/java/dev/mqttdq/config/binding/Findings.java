@@ -1,0 +1,79 @@
+package dev.mqttdq.config.binding;
+
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.Secret;
+import dev.mqttdq.message.NearestName;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/** Gathers everything there is to say about a candidate, so that no problem hides another. Used by one thread. */
+public final class Findings {
+
+    private static final int LONGEST_VALUE = 120;
+
+    /** What precedes the last @ of a URL, or of an address when it has a colon. */
+    private static final Pattern CREDENTIALS = Pattern.compile("^(.*://).*@|^()[^@]*:.*@");
+
+    private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
+
+    private final List<Problem> problems = new ArrayList<>();
+    private final List<Notice> notices = new ArrayList<>();
+
+    public void refuse(String key, String allowed) {
+        refuse(key, null, allowed);
+    }
+
+    public void refuse(String key, @Nullable Object value, String allowed) {
+        problems.add(new Problem(key, value == null ? null : shown(value.toString()), allowed));
+    }
+
+    /** Says something about a configuration that is valid all the same. */
+    void note(Level level, String text) {
+        notices.add(new Notice(level, text));
+    }
+
+    public void warn(String text) {
+        note(Level.WARN, text);
+    }
+
+    public List<Notice> notices() {
+        return List.copyOf(notices);
+    }
+
+    /** Whether a problem of exactly this key is known. */
+    public boolean concern(String key) {
+        return problems.stream().anyMatch(problem -> problem.key().equals(key));
+    }
+
+    public void throwIfAny() {
+        if (!problems.isEmpty()) {
+            throw new InvalidConfigurationException(problems.stream().distinct().toList());
+        }
+    }
+
+    public static String unknown(String key, Collection<String> known) {
+        return NearestName.similar(key, known)
+                .map(nearest -> "unknown key, the nearest known one is '" + nearest + "'")
+                .orElseGet(() -> "unknown key; there are " + String.join(", ", known));
+    }
+
+    /** A value as it may appear in a log: on one line, not too long, without credentials of an address. */
+    static String shown(String value) {
+        int length = value.codePointCount(0, value.length());
+        String start = value.substring(0, value.offsetByCodePoints(0, Math.min(length, LONGEST_VALUE)));
+        String line = CONTROL.matcher(start).replaceAll(control -> Matcher.quoteReplacement(escaped(control.group())));
+        return CREDENTIALS.matcher(line).replaceFirst("$1" + Secret.MASK + "@") + (length > LONGEST_VALUE ? "…" : "");
+    }
+
+    private static String escaped(String control) {
+        int named = "\n\r\t".indexOf(control);
+        return named < 0 ? "\\u%04x".formatted((int) control.charAt(0)) : "\\" + "nrt".charAt(named);
+    }
+}

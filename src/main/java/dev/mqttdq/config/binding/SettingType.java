@@ -1,0 +1,383 @@
+package dev.mqttdq.config.binding;
+
+import dev.mqttdq.config.BridgeSettings.QosRule;
+import dev.mqttdq.config.BridgeSettings.RetainRule;
+import dev.mqttdq.config.MessageQueuesSettings;
+import dev.mqttdq.config.ProxyAddress;
+import dev.mqttdq.config.Secret;
+import dev.mqttdq.config.ServerAddress;
+import dev.mqttdq.config.VariableReference;
+import dev.mqttdq.key.KeyExpression;
+import dev.mqttdq.key.KeyExpressionException;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.message.TopicPrefix;
+import dev.mqttdq.message.TopicTemplate;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
+import jakarta.validation.constraints.Pattern;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
+import javax.net.ssl.SNIHostName;
+import org.jspecify.annotations.Nullable;
+import org.springframework.format.annotation.DurationFormat.Style;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
+
+/**
+ * How the value of a setting is written: told by the Java type that holds it, its constraints, and the end of the key where that
+ * is a unit.
+ *
+ * @param allowed what is allowed, in words that follow the key
+ * @param min smallest number, null for no number
+ * @param max largest number, null for no number
+ * @param choices all values, empty where there are too many to name
+ * @param parser makes a value of what a file or a property source holds, text, number, boolean or list, or throws
+ *     an {@link IllegalArgumentException} that says what is allowed
+ */
+public record SettingType(
+        Kind kind,
+        String allowed,
+        @Nullable Long min,
+        @Nullable Long max,
+        List<String> choices,
+        Function<Object, Object> parser) {
+
+    /** No limit, as it is written. */
+    static final String INFINITY = "infinity";
+
+    /** Longer than anything waits, and short enough to calculate with. */
+    private static final Duration LONGEST = Duration.ofDays(36_500);
+
+    public static final SettingType BOOLEAN = new SettingType(Kind.BOOLEAN, "must be true or false", raw -> {
+        String text = raw.toString().toLowerCase(Locale.ROOT);
+        return text.equals("true") || text.equals("false") ? Boolean.valueOf(text) : refuse("must be true or false");
+    });
+
+    static final SettingType TEXT = text("must be text", SettingType::mqttText);
+
+    private static final Map<Type, SettingType> TEXTS = Map.of(
+            ProxyAddress.class,
+            text("must be http://[user:password@]host:port or socks5://…", ProxyAddress::parse),
+            String.class,
+            TEXT,
+            Secret.class,
+            new SettingType(Kind.SECRET, "must be text", raw -> new Secret(mqttText(textIn(raw)))),
+            Path.class,
+            text("must be a path", SettingType::path),
+            ServerAddress.class,
+            text("must be text", ServerAddress::parse),
+            KeyExpression.class,
+            text("must be a key expression", SettingType::keyExpression),
+            TopicFilter.class,
+            text("must be a topic filter", TopicFilter::new),
+            TopicFilters.class,
+            new SettingType(Kind.TEXTS, "must be a topic filter, or a list of them", SettingType::filters),
+            TopicPrefix.class,
+            text("must be whole topic levels, as site/+/", TopicPrefix::new),
+            TopicTemplate.class,
+            text("must be a topic with any number of ${topic} in it", SettingType::template));
+
+    private static final java.util.regex.Pattern OTHER_PLACEHOLDER =
+            java.util.regex.Pattern.compile("\\$\\{(?!topic})[^}]*}");
+
+    public enum Kind {
+        BOOLEAN,
+        INTEGER,
+        TEXT,
+        /** Text that must not be seen. */
+        SECRET,
+        /** Text or an integer. */
+        SIZE,
+        /** Text with units or an integer. */
+        DURATION,
+        /** One of a few words or numbers. */
+        CHOICE,
+        /** Several texts, or one with commas. */
+        LIST,
+        /** One text, or a list of several. */
+        TEXTS
+    }
+
+    private SettingType(Kind kind, String allowed, Function<Object, Object> parser) {
+        this(kind, allowed, null, null, List.of(), parser);
+    }
+
+    /** Whether a value may name an environment variable. */
+    boolean takesVariables() {
+        return kind != Kind.BOOLEAN && kind != Kind.INTEGER;
+    }
+
+    boolean isList() {
+        return kind == Kind.LIST || kind == Kind.TEXTS;
+    }
+
+    /** What takes the place of a value that was refused until everything has been looked at. */
+    Object standIn() {
+        List<String> simplest = choices.isEmpty() ? List.of("", "1", "true", Secret.MASK, "1/", "http://1:1") : choices;
+        for (String simple : simplest) {
+            try {
+                return parser.apply(simple);
+            } catch (IllegalArgumentException e) {
+                // The next one, then: each type takes one of them.
+            }
+        }
+        throw new IllegalStateException(allowed);
+    }
+
+    /** What the value of a setting is like; null where it is not a single value. */
+    static @Nullable SettingType of(Type type, AnnotatedElement constraints, String key, String byDefault) {
+        SettingType plain = plain(type, constraints, key, byDefault);
+        Pattern pattern = constraints.getAnnotation(Pattern.class);
+        return plain == null || pattern == null ? plain : plain.only(type, pattern);
+    }
+
+    private static @Nullable SettingType plain(Type type, AnnotatedElement constraints, String key, String byDefault) {
+        if (type == boolean.class) {
+            return BOOLEAN;
+        }
+        if (type == int.class) {
+            return number(constraints, "", Math::toIntExact);
+        }
+        if (type == long.class) {
+            return size(byDefault.equals(INFINITY), key.endsWith("_count"), constraints.isAnnotationPresent(Min.class));
+        }
+        if (type == Duration.class) {
+            return key.endsWith("_s")
+                    ? number(constraints, " (seconds)", Duration::ofSeconds)
+                    : key.endsWith("_ms")
+                            ? number(constraints, " (milliseconds)", Duration::ofMillis)
+                            : duration(Duration.ofMillis(
+                                    constraints.getAnnotation(Min.class).value()));
+        }
+        if (type == QosRule.class) {
+            return choice(Stream.concat(
+                    Stream.of(QosRule.KEEP, QosRule.AT_MOST_1),
+                    Stream.of(Qos.values()).map(QosRule::new)));
+        }
+        if (type instanceof ParameterizedType several && several.getRawType() == List.class) {
+            return several.getActualTypeArguments()[0] == ServerAddress.class
+                    ? list("must be a list of host:port", true, SettingType::peer)
+                    : key.equals("at")
+                            ? list("must be a list of remotes, or local", true, SettingType::mqttText)
+                            : several.getActualTypeArguments()[0] == String.class
+                                    ? list(
+                                            "must be a list of topic filters",
+                                            false,
+                                            text -> new TopicFilter(text).value())
+                                    : null;
+        }
+        if (type instanceof Class<?> words && words.isEnum()) {
+            return choice(Stream.of(words.getEnumConstants()));
+        }
+        return key.equals("sni")
+                ? text("must be a host name, or \"disable\"", SettingType::serverName)
+                : TEXTS.get(type);
+    }
+
+    private SettingType only(Type type, Pattern pattern) {
+        java.util.regex.Pattern regexp =
+                java.util.regex.Pattern.compile(pattern.regexp(), java.util.regex.Pattern.DOTALL);
+        List<String> left = choices.stream().filter(regexp.asMatchPredicate()).toList();
+        String message = kind == Kind.CHOICE ? "must be " + sentence(left) : pattern.message();
+        // What a filter must not be is no description of what it is.
+        return new SettingType(kind, type == TopicFilter.class ? allowed : message, min, max, left, raw -> {
+            Object value = kind == Kind.CHOICE && !left.contains(raw.toString()) ? refuse(message) : parser.apply(raw);
+            return regexp.matcher(raw.toString()).matches() ? value : refuse(message);
+        });
+    }
+
+    private static Object refuse(String allowed) {
+        throw new IllegalArgumentException(allowed);
+    }
+
+    private static SettingType number(AnnotatedElement constraints, String unit, LongFunction<Object> parser) {
+        long min = constraints.getAnnotation(Min.class).value();
+        Max limit = constraints.getAnnotation(Max.class);
+        long max = limit == null ? Integer.MAX_VALUE : limit.value();
+        String range = limit == null ? "of at least " + min : "from " + min + " to " + max;
+        String allowed = "must be an integer " + range + unit;
+        return new SettingType(Kind.INTEGER, allowed, min, max, List.of(), raw -> {
+            String text = raw.toString();
+            long number = text.matches("-?\\d{1,18}") ? Long.parseLong(text) : Long.MIN_VALUE;
+            return number < min || number > max ? refuse(allowed) : parser.apply(number);
+        });
+    }
+
+    private static SettingType duration(Duration min) {
+        String allowed = "must be a duration: milliseconds, or as in 7d, 1h30m, 10s, 100ms; at least "
+                + DurationFormatterUtils.print(min, Style.COMPOSITE) + " and at most " + LONGEST.toDays() + "d";
+        return new SettingType(Kind.DURATION, allowed, raw -> {
+            String text = raw.toString().strip().toLowerCase(Locale.ROOT);
+            try {
+                Duration duration =
+                        DurationFormatterUtils.parse(text.matches("\\d+") ? text + "ms" : text, Style.COMPOSITE);
+                return duration.compareTo(min) < 0 || duration.compareTo(LONGEST) > 0 ? refuse(allowed) : duration;
+            } catch (IllegalArgumentException e) {
+                return refuse(allowed);
+            }
+        });
+    }
+
+    private static SettingType size(boolean mayBeInfinite, boolean isCount, boolean mayBeNothing) {
+        String size = isCount ? "an integer of at least 1" : "a size: bytes, or a number with KB, MB or GB";
+        String allowed = "must be " + (mayBeInfinite ? "infinity or " : "") + (mayBeNothing ? "0 or " : "") + size;
+        return new SettingType(Kind.SIZE, allowed, raw -> {
+            String text = raw.toString().strip();
+            return mayBeNothing && text.equals("0")
+                    ? 0L
+                    : mayBeInfinite && text.equals(INFINITY)
+                            ? Long.MAX_VALUE
+                            : Optional.of(text)
+                                    .filter(digits -> !isCount || digits.matches("\\d+"))
+                                    .flatMap(ByteSize::parse)
+                                    .orElseThrow(() -> new IllegalArgumentException(allowed));
+        });
+    }
+
+    /** One of these, in the order in which they are shown. */
+    private static SettingType choice(Stream<?> values) {
+        Map<String, Object> choices = new LinkedHashMap<>();
+        values.forEach(value -> choices.put(label(value), value));
+        List<String> labels = List.copyOf(choices.keySet());
+        String allowed = "must be " + sentence(labels);
+        return new SettingType(Kind.CHOICE, allowed, null, null, labels, raw -> {
+            Object chosen = choices.get(raw.toString());
+            return chosen == null ? refuse(allowed) : chosen;
+        });
+    }
+
+    /** One of several values as it is written. */
+    public static String label(Object value) {
+        if (value instanceof QosRule rule) {
+            return rule.equals(QosRule.KEEP)
+                    ? "${qos}"
+                    : rule.equals(QosRule.AT_MOST_1) ? "at_most_1" : label(rule.lowest());
+        }
+        if (value instanceof MessageQueuesSettings.Switch onOff && onOff != MessageQueuesSettings.Switch.AUTO) {
+            return Boolean.toString(onOff == MessageQueuesSettings.Switch.ON);
+        }
+        return value instanceof Qos qos
+                ? Integer.toString(qos.value())
+                : value == RetainRule.KEEP ? "${retain}" : value.toString().toLowerCase(Locale.ROOT);
+    }
+
+    private static String sentence(List<String> words) {
+        return String.join(", ", words).replaceFirst(", ([^,]*)$", " or $1");
+    }
+
+    /** Several, as a list or with commas between them. */
+    private static SettingType list(String allowed, boolean mayBeEmpty, Function<String, Object> parser) {
+        return new SettingType(Kind.LIST, allowed, raw -> {
+            List<?> texts =
+                    raw instanceof List<?> list ? list : List.of(textIn(raw).split(",", -1));
+            if (texts.isEmpty() || texts.equals(List.of(""))) {
+                return mayBeEmpty ? List.of() : refuse(allowed);
+            }
+            try {
+                return texts.stream()
+                        .map(text -> parser.apply(textIn(text).strip()))
+                        .toList();
+            } catch (IllegalArgumentException e) {
+                return refuse(allowed + "; each " + e.getMessage());
+            }
+        });
+    }
+
+    private static SettingType text(String allowed, Function<String, Object> parser) {
+        return new SettingType(Kind.TEXT, allowed, raw -> parser.apply(textIn(raw)));
+    }
+
+    /** A number is no text: YAML and HOCON read 007 or 1e3 as something else than what was written. */
+    private static String textIn(Object raw) {
+        if (raw instanceof String text) {
+            return text;
+        }
+        throw new IllegalArgumentException(
+                raw instanceof Number || raw instanceof Boolean ? "must be text: put it in quotes" : "must be text");
+    }
+
+    /** Text that MQTT can carry (5.0 section 1.5.4). */
+    private static String mqttText(String text) {
+        if (text.indexOf('\0') >= 0) {
+            throw new IllegalArgumentException("must not contain the character U+0000");
+        }
+        if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+            throw new IllegalArgumentException("must be valid UTF-8");
+        }
+        if (text.getBytes(StandardCharsets.UTF_8).length > TopicFilter.MAX_BYTES) {
+            throw new IllegalArgumentException("must not be longer than 65535 bytes");
+        }
+        return text;
+    }
+
+    private static Object path(String text) {
+        try {
+            return text.isEmpty() ? refuse("must not be empty") : Path.of(text);
+        } catch (InvalidPathException e) {
+            return refuse("must be a valid path");
+        }
+    }
+
+    private static Object serverName(String text) {
+        try {
+            if (VariableReference.nameIn(text).isEmpty()) {
+                new SNIHostName(text);
+            }
+            return text;
+        } catch (IllegalArgumentException e) {
+            return refuse("must be a host name, or \"disable\"");
+        }
+    }
+
+    private static Object keyExpression(String text) {
+        try {
+            return KeyExpression.parse(mqttText(text));
+        } catch (KeyExpressionException e) {
+            return refuse("must be a key expression; " + e.getMessage());
+        }
+    }
+
+    /** A comma is part of a topic. */
+    private static Object filters(Object raw) {
+        if (!(raw instanceof List<?> several)) {
+            return TopicFilters.of(textIn(raw));
+        }
+        return several.isEmpty()
+                ? refuse("must not be empty")
+                : new TopicFilters(several.stream()
+                        .map(filter -> new TopicFilter(textIn(filter)))
+                        .toList());
+    }
+
+    private static Object peer(String text) {
+        ServerAddress peer = ServerAddress.parse(text);
+        return peer.port() == 0 ? refuse("must be host:port with a port from 1 to 65535") : peer;
+    }
+
+    private static Object template(String text) {
+        if (mqttText(text).isEmpty()) {
+            return refuse("must not be empty");
+        }
+        if (text.indexOf('+') >= 0 || text.indexOf('#') >= 0) {
+            return refuse("must not contain the wildcards '+' and '#'");
+        }
+        return VariableReference.nameIn(text).isEmpty()
+                        && OTHER_PLACEHOLDER.matcher(text).find()
+                ? refuse("may contain no placeholder but ${topic}")
+                : new TopicTemplate(text);
+    }
+}

@@ -1,0 +1,202 @@
+package dev.mqttdq.config.binding;
+
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.MessageQueuesSettings;
+import dev.mqttdq.config.ProxyAddress;
+import dev.mqttdq.config.ServerAddress;
+import dev.mqttdq.config.VariableReference;
+import dev.mqttdq.message.TopicFilter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/**
+ * Makes records of a {@link SettingsTree}, notes every problem and goes on with something that stands in. Used once.
+ *
+ * <p>The one kind of substitution there is: a text that is wholly <code>${EMQXDQ_NAME}</code> stands for that variable of the
+ * operating system, byte for byte. An empty variable counts as set. Where one was put in is remembered, for any may hold a
+ * secret.
+ */
+public final class SettingsReader {
+
+    private static final String REMOTES = "remotes";
+
+    private static final Settings<BrokerSettings> BROKER = new Settings<>(BrokerSettings.class);
+
+    private final Findings findings;
+    private final Function<String, @Nullable String> environment;
+    private final Path dataDir;
+    private final Map<String, String> variables = new HashMap<>();
+
+    /** Those that bridges may name, once they are read. */
+    private final Map<String, Object> brokers = new HashMap<>();
+
+    /** Whether the local broker tells who published a message: that is the key then where nobody says another. */
+    private boolean publisherIsTold;
+
+    /** @param environment the variables of the operating system, by name */
+    public SettingsReader(Findings findings, Function<String, @Nullable String> environment, Path dataDir) {
+        this.findings = findings;
+        this.environment = environment;
+        this.dataDir = dataDir;
+    }
+
+    /** For settings from elsewhere than the configuration: every text stands for itself. */
+    public SettingsReader(Findings findings) {
+        this(findings, name -> "${" + name + "}", Path.of(""));
+    }
+
+    /** The same for queues that are made beside these. */
+    public SettingsReader(Findings findings, MessageQueuesSettings configured) {
+        this(findings);
+        publisherIsTold = configured.fromProperty() != null;
+    }
+
+    /** The texts that named variables, by their keys: all of them when everything is read. */
+    public Map<String, String> variables() {
+        return Collections.unmodifiableMap(variables);
+    }
+
+    /**
+     * Reads what a record consists of.
+     *
+     * @param path where that stands
+     * @param given the components that are no settings
+     */
+    public <R> R read(Settings<R> settings, Map<String, Object> tree, String path, Map<String, ?> given) {
+        Map<String, Object> values = new HashMap<>(given);
+        publisherIsTold |= !tree.getOrDefault("queues.from_property", "").equals("");
+        String name = String.valueOf(given.get("name"));
+        settings.byKey().forEach((key, setting) -> {
+            Object raw = tree.get(key);
+            String place = SettingsTree.dotted(path, key);
+            Object value = switch (setting.form()) {
+                case ITEMS -> items(setting, SettingsTree.map(raw), place);
+                case LIST -> list(setting, raw, place);
+                case OPTION -> value(setting, option(setting, tree, values), place, name);
+                default -> value(setting, raw, place, name);
+            };
+            boolean isBroker = setting.component().getType() == BrokerSettings.class;
+            values.put(key, isBroker ? broker(Objects.requireNonNull(value), place, path) : value);
+            if (place.equals(REMOTES)) {
+                brokers.putAll(SettingsTree.map(value));
+                brokers.put(BrokerSettings.LOCAL, BROKER.create(BrokerSettings.LOCAL, values));
+            }
+        });
+        return settings.create("", values);
+    }
+
+    private List<Object> list(Setting setting, @Nullable Object raw, String path) {
+        List<Object> sections = new ArrayList<>();
+        for (Object section : raw instanceof List<?> several ? several : List.of()) {
+            String key = path + "[" + sections.size() + "]";
+            sections.add(read(Objects.requireNonNull(setting.below()), SettingsTree.map(section), key, Map.of()));
+        }
+        return List.copyOf(sections);
+    }
+
+    private Map<String, Object> items(Setting setting, Map<String, Object> raw, String path) {
+        Map<String, Object> items = new TreeMap<>();
+        raw.forEach((name, item) -> {
+            String key = SettingsTree.item(path, name);
+            Object read = setting.below() == null
+                    ? value(setting, item.equals("") ? null : item, key, name)
+                    : read(setting.below(), SettingsTree.map(item), key, Map.of("name", name));
+            items.put(name, Objects.requireNonNull(read));
+        });
+        return Collections.unmodifiableMap(items);
+    }
+
+    private Object broker(Object name, String key, String bridge) {
+        Object broker = brokers.get(name);
+        if (broker == null && !findings.concern(key)) {
+            Object shown = variables.getOrDefault(key, name.toString());
+            String field = key.substring(bridge.length() + 1);
+            findings.refuse(bridge, field + " '" + Findings.shown(shown.toString()) + "' not found in remotes config");
+        }
+        return broker == null
+                ? new SettingsReader(new Findings())
+                        .read(BROKER, Map.of("server", "localhost"), "", Map.of("name", name))
+                : broker;
+    }
+
+    /**
+     * Whether queues are made for a subscription: as it is said, else where any setting of theirs is there, and last-value queues
+     * anyway. What only a subscription can tell has something in its place.
+     */
+    private static Object option(Setting setting, Map<String, Object> tree, Map<String, Object> values) {
+        String group = setting.key() + ".";
+        boolean lastValue = setting.component().getName().equals("lastValue");
+        values.putAll(Map.of(
+                group + "name", "", group + "topicFilter", new TopicFilter("#"), group + "lastValue", lastValue));
+        Object itself = tree.getOrDefault(setting.key(), "");
+        boolean isThere = tree.keySet().stream().anyMatch(key -> key.startsWith(setting.key()));
+        return itself.equals("") ? isThere || lastValue : itself;
+    }
+
+    private @Nullable Object value(Setting setting, @Nullable Object raw, String key, String item) {
+        SettingType type = Objects.requireNonNull(setting.type());
+        boolean isOptional = setting.nullable() && setting.byDefault().isEmpty();
+        try {
+            Object value = raw instanceof String text && type.takesVariables() ? resolved(key, text) : raw;
+            // An empty text stands for none, or for the default.
+            if (isOptional && (value == null || value.equals(""))) {
+                return null;
+            }
+            if (value != null) {
+                Object parsed = parsed(setting, value, key);
+                if (!value.equals("") || setting.byDefault().isEmpty()) {
+                    return parsed;
+                }
+            } else if (setting.required()) {
+                findings.refuse(key, "is required and " + type.allowed());
+            }
+        } catch (IllegalArgumentException e) {
+            boolean isSecret = type.kind() == SettingType.Kind.SECRET;
+            Object shown = isSecret ? null : variables.getOrDefault(key, String.valueOf(raw));
+            findings.refuse(key, shown, String.valueOf(e.getMessage()));
+        }
+        return setting.required() || isOptional ? type.standIn() : parsed(setting, byDefault(setting, item), key);
+    }
+
+    private String byDefault(Setting setting, String item) {
+        return publisherIsTold && setting.component().getName().equals("keyExpression")
+                ? "message.from"
+                : setting.byDefault().replace("<name>", item);
+    }
+
+    private Object parsed(Setting setting, Object value, String key) {
+        Object parsed = Objects.requireNonNull(setting.type()).parser().apply(value);
+        if (parsed instanceof ServerAddress address) {
+            return address.from(variables.get(key));
+        }
+        if (parsed instanceof ProxyAddress proxy) {
+            return proxy.from(variables.get(key));
+        }
+        return setting.component().getName().equals("baseDir")
+                ? dataDir.resolve((Path) parsed).normalize()
+                : parsed;
+    }
+
+    private String resolved(String key, String text) {
+        Optional<String> name = VariableReference.nameIn(text);
+        if (name.isEmpty()) {
+            return text;
+        }
+        variables.put(key, text);
+        String value = environment.apply(name.get());
+        if (value == null) {
+            findings.note(Level.ERROR, key + " names the environment variable " + name.get() + ", which is not set");
+        }
+        return value == null ? text : value;
+    }
+}

@@ -1,0 +1,182 @@
+package dev.mqttdq.config.binding;
+
+import dev.mqttdq.config.binding.Setting.Form;
+import jakarta.validation.constraints.Pattern;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one source sets, by key, with a map of its own for each item that has a name:
+ * <code>{"local.server": …, "bridges": {"to-cloud": {"queue.sync": …}}}</code>. Any tree is brought to that one spelling here, and
+ * what cannot be set is named. Names of bridges and the like stay exactly as they are. Used once.
+ */
+public final class SettingsTree {
+
+    private final Findings findings;
+
+    private SettingsTree(Findings findings) {
+        this.findings = findings;
+    }
+
+    public static Map<String, Object> of(Settings<?> settings, Map<?, ?> tree, Findings findings) {
+        Map<String, Object> values = new LinkedHashMap<>();
+        new SettingsTree(findings).add(settings, "", tree, values, "");
+        return values;
+    }
+
+    /** Lays a source of higher precedence over another, value by value, lists as a whole. */
+    public static Map<String, Object> merged(Map<String, Object> lower, Map<String, Object> higher) {
+        Map<String, Object> merged = new LinkedHashMap<>(lower);
+        higher.forEach((key, value) -> merged.merge(
+                key,
+                value,
+                (old, now) -> old instanceof Map<?, ?> && now instanceof Map<?, ?> ? merged(map(old), map(now)) : now));
+        return merged;
+    }
+
+    /** With groups as maps, as people write it. */
+    public static Map<String, Object> nested(Settings<?> settings, Map<String, Object> values) {
+        Map<String, Object> tree = new LinkedHashMap<>();
+        values.forEach((key, value) -> {
+            Setting setting = settings.byKey().get(key);
+            Settings<?> below = setting == null || !setting.hasItems() ? null : setting.below();
+            if (below != null && value instanceof List<?> list) {
+                put(tree, key, list.stream().map(one -> nested(below, map(one))).toList());
+            } else if (below != null) {
+                Map<String, Object> items = new LinkedHashMap<>(map(value));
+                items.replaceAll((name, item) -> nested(below, map(item)));
+                put(tree, key, items);
+            } else {
+                put(tree, key, value);
+            }
+        });
+        return tree;
+    }
+
+    /** Puts a value where the dots of its key lead. */
+    static void put(Map<String, Object> tree, String key, Object value) {
+        int dot = key.indexOf('.');
+        if (dot < 0) {
+            tree.putIfAbsent(key, value);
+        } else {
+            put(below(tree, key.substring(0, dot)), key.substring(dot + 1), value);
+        }
+    }
+
+    /** The map below a key, which may be new. */
+    public static Map<String, Object> below(Map<String, Object> tree, String key) {
+        return map(tree.compute(key, (name, old) -> old instanceof Map<?, ?> ? old : new LinkedHashMap<>()));
+    }
+
+    /** A tree as such; an empty one for anything else. */
+    @SuppressWarnings("unchecked") // trees of this class have texts as keys
+    public static Map<String, Object> map(@Nullable Object value) {
+        return value instanceof Map<?, ?> map ? (Map<String, Object>) map : Map.of();
+    }
+
+    public static String dotted(String path, String key) {
+        return path.isEmpty() || key.isEmpty() ? path + key : path + "." + key;
+    }
+
+    public static String item(String path, String name) {
+        return name.indexOf('.') < 0 ? dotted(path, name) : path + "[" + name + "]";
+    }
+
+    /** Sets what stands at the end of a path: below an empty name, since paths may go on from there. */
+    public static void insert(Map<String, Object> tree, List<String> path, @Nullable Object value) {
+        Map<String, Object> at = tree;
+        for (String element : path) {
+            at = below(at, element);
+        }
+        at.put("", value);
+    }
+
+    /** What was inserted, if nothing goes on from there. */
+    private static @Nullable Object itself(@Nullable Object value) {
+        boolean isAlone = value instanceof Map<?, ?> map && map.size() == 1 && map.containsKey("");
+        return isAlone && !(map(value).get("") instanceof Map<?, ?>)
+                ? map(value).get("")
+                : value;
+    }
+
+    private static boolean isEmpty(@Nullable Object value) {
+        return value == null || value.equals("") || value.equals(Map.of());
+    }
+
+    private void add(
+            Settings<?> settings, String name, @Nullable Object given, Map<String, Object> values, String path) {
+        String key = settings.key(name);
+        Setting setting = settings.byKey().get(key);
+        boolean isList = setting != null && setting.isList();
+        Object value = isList ? listed(itself(given), dotted(path, key)) : itself(given);
+        if (setting != null && setting.hasItems()) {
+            addItems(setting, value, values, dotted(path, key));
+        } else if (value instanceof Map<?, ?> map && !map.isEmpty()) {
+            map.forEach((below, one) -> add(settings, dotted(name, String.valueOf(below)), one, values, path));
+        } else if (setting != null) {
+            // An option without settings is one all the same.
+            Object plain = value instanceof Map<?, ?> || setting.form() == Form.OPTION && value == null ? "" : value;
+            if (plain != null && values.put(key, plain) != null) {
+                findings.refuse(dotted(path, key), "is set more than once, here as '" + name + "'");
+            }
+        } else if (!settings.isGroup(name)) {
+            // The value stays out of sight: the key may be that of a password, mistyped.
+            findings.refuse(dotted(path, name), settings.unknown(name));
+        } else if (!isEmpty(value)) {
+            findings.refuse(dotted(path, name), "must be a map");
+        } else if (!name.isEmpty()) {
+            below(values, name);
+        }
+    }
+
+    /** Variables of the system and single properties name positions. */
+    private @Nullable Object listed(@Nullable Object value, String path) {
+        if (!(value instanceof Map<?, ?> map) || map.isEmpty()) {
+            return value;
+        }
+        Map<Integer, Object> byPosition = new TreeMap<>();
+        map.forEach((position, one) -> {
+            if (position.toString().matches("\\d{1,4}")) {
+                byPosition.put(Integer.valueOf(position.toString()), itself(one));
+            } else {
+                findings.refuse(path, position, "must be a list");
+            }
+        });
+        return new ArrayList<>(byPosition.values());
+    }
+
+    private void addItems(Setting setting, @Nullable Object value, Map<String, Object> values, String path) {
+        Settings<?> below = setting.below();
+        if (value instanceof List<?> list && below != null && setting.isList()) {
+            List<Object> sections = new ArrayList<>();
+            for (Object section : list) {
+                Map<String, Object> uniform = new LinkedHashMap<>();
+                add(below, "", section, uniform, path + "[" + sections.size() + "]");
+                sections.add(uniform);
+            }
+            if (!sections.isEmpty()) {
+                values.put(setting.key(), sections);
+            }
+        } else if (value instanceof Map<?, ?> items) {
+            items.forEach((name, item) -> addItem(setting, String.valueOf(name), item, values, path));
+        } else if (!isEmpty(value)) {
+            findings.refuse(path, setting.isList() ? "must be a list" : "must be a map");
+        }
+    }
+
+    private void addItem(Setting setting, String name, @Nullable Object item, Map<String, Object> values, String path) {
+        Pattern names = Objects.requireNonNull(setting.names());
+        if (!name.matches(names.regexp())) {
+            findings.refuse(path, name, names.message());
+        } else if (setting.below() == null) {
+            below(values, setting.key()).put(name, Objects.requireNonNullElse(itself(item), ""));
+        } else {
+            add(setting.below(), "", item, below(below(values, setting.key()), name), item(path, name));
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package dev.mqttdq.config.reload;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.binding.Settings;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What differs between two configurations, in bridges, and whether anything does in message queues; neither touches the
+ * other. Compared are resolved settings, the remote's included: spelling,
+ * order and written defaults make no difference.
+ *
+ * @param bridges those that differ, by name
+ * @param queues whether the settings of message queues differ
+ */
+public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
+
+    private static final Settings<BridgeSettings> BRIDGE = new Settings<>(BridgeSettings.class);
+
+    /** What has become of a bridge, and how much it takes. */
+    public enum Kind {
+        /** It was not there; enabled or not. */
+        ADDED("added"),
+        /** It is no longer there. */
+        REMOVED("removed"),
+        /** It was enabled and is not any more. */
+        DISABLED("disabled"),
+        /** Only what is read for each message differs: connections and subscription stay. */
+        SENDING_ONLY("reconfigured"),
+        /** It has to be stopped and started anew. */
+        REBUILD("rebuilt");
+
+        private final String word;
+
+        Kind(String word) {
+            this.word = word;
+        }
+    }
+
+    public static ConfigurationDiff between(Configuration before, Configuration after) {
+        Map<String, Kind> bridges = new TreeMap<>();
+        Stream.concat(before.bridges().keySet().stream(), after.bridges().keySet().stream())
+                .forEach(name -> {
+                    Kind kind = kind(name, before, after);
+                    if (kind != null) {
+                        bridges.put(name, kind);
+                    }
+                });
+        return new ConfigurationDiff(
+                Collections.unmodifiableMap(bridges), !before.queues().equals(after.queues()));
+    }
+
+    private static @Nullable Kind kind(String bridge, Configuration before, Configuration after) {
+        BridgeSettings old = before.bridges().get(bridge);
+        BridgeSettings now = after.bridges().get(bridge);
+        if (old == null) {
+            return Kind.ADDED;
+        }
+        if (now == null) {
+            return Kind.REMOVED;
+        }
+        if (old.enable() && !now.enable()) {
+            return Kind.DISABLED;
+        }
+        // Every subscription depends on whether it is shared.
+        boolean shared = after.cluster().enabled();
+        if (shared != before.cluster().enabled()
+                || shared && !before.shareGroup(old).equals(after.shareGroup(now))) {
+            return Kind.REBUILD;
+        }
+        if (now.equals(old)) {
+            return null;
+        }
+        return BRIDGE.differLiveOnly(old, now) ? Kind.SENDING_ONLY : Kind.REBUILD;
+    }
+
+    public boolean isEmpty() {
+        return bridges.isEmpty() && !queues;
+    }
+
+    /** As the log has it. */
+    @Override
+    public String toString() {
+        Stream<String> changes =
+                bridges.entrySet().stream().map(bridge -> bridge.getKey() + " " + bridge.getValue().word);
+        return isEmpty()
+                ? "no bridge differs"
+                : Stream.concat(changes, Stream.of("message queues changed").filter(any -> queues))
+                        .collect(Collectors.joining(", "));
+    }
+
+    /** The names of the bridges that have become so. */
+    public List<String> bridges(Kind kind) {
+        return bridges.keySet().stream()
+                .filter(name -> bridges.get(name) == kind)
+                .toList();
+    }
+}

@@ -1,0 +1,146 @@
+package dev.mqttdq.config.reload;
+
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.VariableReference;
+import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.SettingsReader;
+import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.source.ConfigFile;
+import dev.mqttdq.config.source.ConfigMaps;
+import dev.mqttdq.config.source.SpringSettings;
+import dev.mqttdq.config.validation.ConfigurationRules;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.AbstractEnvironment;
+import org.springframework.core.env.ConfigurableEnvironment;
+
+/**
+ * Makes a whole {@link Configuration} out of the Spring environment and the configuration file, or refuses both with
+ * every problem there is. The environment wins over the file, leaf by leaf. Nothing but <code>${EMQXDQ_NAME}</code> is
+ * ever substituted in bridges, remotes and the local broker.
+ *
+ * <p>Safe for use by several threads; holds no configuration itself.
+ */
+public final class ConfigurationLoader {
+
+    private final ConfigurableEnvironment environment;
+    private final ConfigMaps configMaps;
+    private final Function<String, @Nullable String> variables;
+    private final Optional<ConfigFile> configFile;
+    private final Path dataDir;
+    private final String nodeName;
+
+    /**
+     * Reads where the file and the data directory are, and the name of this instance, once and for all.
+     *
+     * @param variables the variables of the operating system, by name
+     */
+    public ConfigurationLoader(ConfigurableEnvironment environment, Function<String, @Nullable String> variables) {
+        this.environment = environment;
+        this.configMaps = new ConfigMaps(environment);
+        this.variables = variables;
+        this.configFile = property(environment, "config-file").map(file -> new ConfigFile(absolute(file)));
+        this.dataDir = absolute(property(environment, "data-dir").orElse("./data"));
+        this.nodeName = property(environment, "node-name").orElseGet(ConfigurationLoader::hostName);
+    }
+
+    /**
+     * The configuration that a file makes all by itself.
+     *
+     * @throws InvalidConfigurationException with all problems
+     */
+    public static Configuration ofFile(Path file, Function<String, @Nullable String> variables) {
+        return new ConfigurationLoader(new AbstractEnvironment() {}, variables).load(new ConfigFile(file).tree());
+    }
+
+    Optional<ConfigFile> configFile() {
+        return configFile;
+    }
+
+    /** Whether no source is missing; in a cluster, the Kubernetes API may not have answered yet. */
+    boolean isComplete() {
+        return configMaps.areKnown();
+    }
+
+    /**
+     * The configuration as its sources have it now.
+     *
+     * @throws InvalidConfigurationException with all problems; nothing of it takes effect
+     */
+    public Configuration load() {
+        return load(tree());
+    }
+
+    /** The configuration as it would be with this tree in the file. */
+    public Configuration load(Map<String, Object> tree) {
+        Findings findings = new Findings();
+        Map<String, Object> ofFile = SettingsTree.of(Settings.OF_FILE, tree, findings);
+        configMaps.check();
+        Map<String, Object> all = new SpringSettings(environment).over(ofFile, findings);
+        SettingsReader reader = new SettingsReader(findings, variables, dataDir);
+        Configuration configuration = reader.read(
+                Settings.ALL,
+                all,
+                "",
+                Map.of(
+                        "local.name",
+                        BrokerSettings.LOCAL,
+                        "dataDir",
+                        dataDir,
+                        "nodeName",
+                        nodeName,
+                        "variables",
+                        reader.variables(),
+                        "notices",
+                        List.of()));
+        ConfigurationRules.check(configuration, findings);
+        findings.throwIfAny();
+        return configuration.with(findings.notices());
+    }
+
+    /**
+     * The tree of the file as it is now; empty where there is none to be.
+     *
+     * @throws InvalidConfigurationException if it cannot be read
+     */
+    Map<String, Object> tree() {
+        return configFile.map(ConfigFile::tree).orElse(Map.of());
+    }
+
+    /** What a value of the file stands for; null where it names a variable that is not set. */
+    @Nullable
+    String resolve(String value) {
+        Optional<String> name = VariableReference.nameIn(value);
+        return name.isPresent() ? variables.apply(name.get()) : value;
+    }
+
+    /** A setting of the service itself, with placeholders resolved as everywhere in Spring. */
+    private static Optional<String> property(ConfigurableEnvironment environment, String key) {
+        String value = Binder.get(environment)
+                .bind(SpringSettings.PREFIX + "." + key, String.class)
+                .orElse("");
+        return value.isBlank() ? Optional.empty() : Optional.of(value);
+    }
+
+    private static Path absolute(String path) {
+        return Path.of(path).toAbsolutePath().normalize();
+    }
+
+    private static String hostName() {
+        try {
+            return InetAddress.getLocalHost().getHostName();
+        } catch (UnknownHostException e) {
+            // A machine that does not know its own name is alone enough for any name.
+            return "localhost";
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package dev.mqttdq.config.reload;
+
+import dev.mqttdq.config.AccessSettings;
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.Secret;
+import dev.mqttdq.config.VariableReference;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.SettingsTree;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Completes a configuration that came back after it had been shown with what was not shown: secrets behind a mask, and the
+ * variables that values come from. Keeps a present password from being sent to somebody else by a person who does not know it.
+ * Used by one thread.
+ */
+final class PresentValues {
+
+    private final Map<String, Object> file;
+    private final Map<String, Object> known;
+    private final Configuration inForce;
+    private final Findings findings = new Findings();
+
+    /**
+     * @param file what stands in the file now
+     * @param before what stood in the file when what is in force was read from it; tells what the file no longer does
+     */
+    PresentValues(Map<String, Object> file, Map<String, Object> before, Configuration inForce) {
+        this.file = file;
+        this.known = SettingsTree.merged(before, file);
+        this.inForce = inForce;
+    }
+
+    /**
+     * Completes it in place; {@code local}, {@code queues} and {@code notify} are taken from the file where they are missing altogether.
+     *
+     * @throws InvalidConfigurationException if a mask stands where there is no secret
+     */
+    void complete(Map<String, Object> wanted) {
+        for (String section : List.of("local", "queues", "notify")) {
+            if (wanted.keySet().stream().noneMatch(key -> Settings.section(key).equals(section))) {
+                file.forEach((key, value) -> {
+                    if (Settings.section(key).equals(section)) {
+                        wanted.put(key, value);
+                    }
+                });
+            }
+        }
+        Map<String, Object> shown = EffectiveConfiguration.all(inForce, Map.of());
+        complete(wanted, known, SettingsTree.of(Settings.ALL, shown, findings), "", false);
+        findings.throwIfAny();
+    }
+
+    private void complete(
+            Map<String, Object> wanted,
+            Map<String, Object> present,
+            Map<String, Object> shown,
+            String path,
+            boolean areItems) {
+        for (String key : List.copyOf(wanted.keySet())) {
+            Object value = wanted.get(key);
+            Object written = present.get(key);
+            String here = areItems ? SettingsTree.item(path, key) : SettingsTree.dotted(path, key);
+            boolean isMask = Secret.MASK.equals(value);
+            boolean isShownVariable = written instanceof String text
+                    && VariableReference.nameIn(text).isPresent()
+                    && Objects.equals(value, shown.get(key));
+            if (value instanceof Map<?, ?> below) {
+                Map<String, Object> shownBelow = SettingsTree.map(shown.get(key));
+                complete(SettingsTree.map(below), SettingsTree.map(written), shownBelow, here, !areItems);
+            } else if (written != null && (isMask || isShownVariable)) {
+                wanted.put(key, written);
+            } else if (isMask && Secret.MASK.equals(shown.get(key))) {
+                // It comes from outside the file and goes on doing so.
+                wanted.remove(key);
+            } else if (isMask) {
+                findings.refuse(here, "must not be " + Secret.MASK + " where there is no present one to keep");
+            }
+        }
+    }
+
+    /**
+     * Lets a password that a text does not give itself, behind a mask or from outside the file, go where it goes now or nowhere.
+     *
+     * @param text as it came
+     * @param wanted completed
+     * @param next what that makes
+     * @param variables what a text stands for
+     * @throws InvalidConfigurationException if a password would go elsewhere
+     */
+    void checkPasswords(
+            Map<String, Object> text,
+            Map<String, Object> wanted,
+            Configuration next,
+            Function<String, @Nullable String> variables) {
+        next.brokers().forEach(broker -> {
+            String path = broker.key();
+            BrokerSettings old = inForce.broker(broker.name());
+            boolean stays = old != null
+                    && old.broker().equals(broker.broker())
+                    && old.ssl().equals(broker.ssl())
+                    && old.access().equals(broker.access());
+            AccessSettings access = broker.access();
+            if (!stays && (access.passwordFile() != null || access.usernameFile() != null)) {
+                findings.refuse(
+                        path + (access.passwordFile() != null ? ".password_file" : ".username_file"),
+                        "is a file that whoever writes here may not know: set it, and what changes where it goes, in the"
+                                + " configuration file itself");
+            }
+            String password = broker.password().value();
+            if (!stays && !password.isEmpty() && !password.equals(passwordIn(text, broker, variables))) {
+                findings.refuse(
+                        path + ".password",
+                        password.equals(passwordIn(wanted, broker, variables))
+                                ? "must be given again where server, ssl or the way there changes"
+                                : "comes from outside the file: change server and ssl there too");
+            }
+        });
+        findings.throwIfAny();
+    }
+
+    private static @Nullable String passwordIn(
+            Map<String, Object> tree, BrokerSettings broker, Function<String, @Nullable String> variables) {
+        Object password = broker.isLocal()
+                ? tree.get("local.password")
+                : SettingsTree.map(SettingsTree.map(tree.get("remotes")).get(broker.name()))
+                        .get("password");
+        return password instanceof String text ? variables.apply(text) : null;
+    }
+}

@@ -1,0 +1,74 @@
+package dev.mqttdq.config.source;
+
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.RegularFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The file that {@code mqtt-dq.config-file} names.
+ *
+ * @param path absolute; may be a symbolic link
+ */
+public record ConfigFile(Path path) {
+
+    /** Enough that no edit goes unnoticed by chance. */
+    private static final int FINGERPRINT_BYTES = 8;
+
+    private static final String KEY = SpringSettings.PREFIX + ".config-file";
+
+    /** The file's last name, whose ending tells the format. */
+    public String name() {
+        return String.valueOf(path.getFileName());
+    }
+
+    /**
+     * What stands in the file.
+     *
+     * @throws InvalidConfigurationException if there is none, or none that can be read
+     */
+    public Map<String, Object> tree() {
+        return ConfigFileFormats.parse(name(), read());
+    }
+
+    /** The whole file, in UTF-8. */
+    String read() {
+        try {
+            ByteBuffer bytes = ByteBuffer.wrap(RegularFile.read(path));
+            String text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
+            return text.startsWith("\uFEFF") ? text.substring(1) : text;
+        } catch (NoSuchFileException e) {
+            throw refusal("must name a file that exists");
+        } catch (CharacterCodingException e) {
+            throw refusal("must name a file in UTF-8");
+        } catch (IOException e) {
+            throw refusal("must name a file that can be read");
+        }
+    }
+
+    /** A short word that differs whenever the content does, and tells nothing of it; the file may be missing. */
+    public String fingerprint() {
+        try {
+            byte[] hash = MessageDigest.getInstance("SHA-256").digest(RegularFile.read(path));
+            return HexFormat.of().formatHex(hash, 0, FINGERPRINT_BYTES);
+        } catch (IOException e) {
+            return e.getClass().getSimpleName();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has SHA-256", e);
+        }
+    }
+
+    private InvalidConfigurationException refusal(String allowed) {
+        return new InvalidConfigurationException(List.of(new Problem(KEY, path.toString(), allowed)));
+    }
+}

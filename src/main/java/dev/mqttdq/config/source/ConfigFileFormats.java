@@ -1,0 +1,129 @@
+package dev.mqttdq.config.source;
+
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Problem;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.DumperOptions;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.constructor.SafeConstructor;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.error.YAMLException;
+
+/**
+ * The text of a configuration file: HOCON (and JSON, which is a part of it) or YAML 1.1. A file name with a known ending decides
+ * which; any other text is tried as HOCON first, then as YAML.
+ */
+public final class ConfigFileFormats {
+
+    /** As YAML's own limit. */
+    private static final int DEPTH = 50;
+
+    private static final int VALUES = 1_000_000;
+
+    private ConfigFileFormats() {}
+
+    /**
+     * The tree of a text: maps, lists, texts, numbers, booleans and nulls. Nothing is substituted but what the format
+     * itself defines within the text.
+     *
+     * @throws InvalidConfigurationException if it has none
+     */
+    public static Map<String, Object> parse(String fileName, String text) {
+        try {
+            return isYaml(fileName) ? checked(ConfigFileFormats::yaml, text) : hoconOrYaml(fileName, text);
+        } catch (ConfigSyntaxException e) {
+            throw new InvalidConfigurationException(
+                    List.of(new Problem(fileName, null, String.valueOf(e.getMessage()))));
+        }
+    }
+
+    private static Map<String, Object> hoconOrYaml(String fileName, String text) {
+        try {
+            return checked(HoconFormat::parse, text);
+        } catch (ConfigSyntaxException notHocon) {
+            if (fileName.toLowerCase(Locale.ROOT).matches(".*\\.(hocon|conf|json)")) {
+                throw notHocon;
+            }
+            try {
+                return checked(ConfigFileFormats::yaml, text);
+            } catch (ConfigSyntaxException notYaml) {
+                throw new ConfigSyntaxException("must be HOCON or YAML. As HOCON: " + notHocon.getMessage()
+                        + "; as YAML: " + notYaml.getMessage());
+            }
+        }
+    }
+
+    public static String render(String fileName, Map<String, Object> tree) {
+        if (!isYaml(fileName)) {
+            return HoconFormat.render(tree, fileName.toLowerCase(Locale.ROOT).endsWith(".json"));
+        }
+        DumperOptions options = new DumperOptions();
+        options.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
+        return new Yaml(options).dump(tree);
+    }
+
+    private static boolean isYaml(String fileName) {
+        return fileName.toLowerCase(Locale.ROOT).matches(".*\\.ya?ml");
+    }
+
+    private static Map<String, Object> yaml(String text) {
+        LoaderOptions options = new LoaderOptions();
+        options.setAllowDuplicateKeys(false);
+        try {
+            Object document = new Yaml(new SafeConstructor(options)).load(text);
+            if (document != null && !(document instanceof Map<?, ?>)) {
+                throw new ConfigSyntaxException("must be a map at the top level");
+            }
+            Map<String, Object> tree = new LinkedHashMap<>();
+            if (document instanceof Map<?, ?> map) {
+                map.forEach((key, value) -> tree.put(String.valueOf(key), value));
+            }
+            return tree;
+        } catch (YAMLException e) {
+            // The library's own words quote the text, which may hold secrets.
+            boolean isPlaced = e instanceof MarkedYAMLException marked && marked.getProblemMark() != null;
+            String line = isPlaced
+                    ? "line " + (((MarkedYAMLException) e).getProblemMark().getLine() + 1) + " "
+                    : "";
+            throw new ConfigSyntaxException(line + "must be valid YAML without repeated keys");
+        }
+    }
+
+    /** The libraries have no limits for everything that can be nested. */
+    private static Map<String, Object> checked(Function<String, Map<String, Object>> format, String text) {
+        try {
+            Map<String, Object> tree = format.apply(text);
+            count(tree, 1, 0);
+            return tree;
+        } catch (StackOverflowError e) {
+            throw new ConfigSyntaxException("must not be nested so deeply, nor contain itself");
+        }
+    }
+
+    /**
+     * Counts the values, and refuses a tree in which something contains itself, or which references have blown up: whoever walks
+     * through it later would not come back.
+     */
+    private static int count(@Nullable Object value, int depth, int before) {
+        Map<?, ?> map = value instanceof Map<?, ?> itself ? itself : Map.of();
+        int count = before + 1;
+        if (count > VALUES || depth > DEPTH) {
+            throw new ConfigSyntaxException("must not be nested more than " + DEPTH
+                    + " deep, contain itself, or have more than " + VALUES + " values");
+        }
+        if (map.keySet().stream().anyMatch(key -> key instanceof Map<?, ?> || key instanceof Collection<?>)) {
+            throw new ConfigSyntaxException("must not have maps or lists as keys");
+        }
+        for (Object below : value instanceof Collection<?> list ? list : map.values()) {
+            count = count(below, depth + 1, count);
+        }
+        return count;
+    }
+}

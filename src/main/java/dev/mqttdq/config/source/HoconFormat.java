@@ -1,0 +1,63 @@
+package dev.mqttdq.config.source;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigIncluder;
+import com.typesafe.config.ConfigIncluderClasspath;
+import com.typesafe.config.ConfigIncluderFile;
+import com.typesafe.config.ConfigIncluderURL;
+import com.typesafe.config.ConfigParseOptions;
+import com.typesafe.config.ConfigRenderOptions;
+import com.typesafe.config.ConfigResolveOptions;
+import com.typesafe.config.ConfigSyntax;
+import com.typesafe.config.ConfigValueFactory;
+import java.lang.reflect.Proxy;
+import java.util.Map;
+
+/** HOCON, without includes and without the process's environment: a text means the same wherever it is read. */
+final class HoconFormat {
+
+    /** Only the one file is watched, and a text that comes over the network must not read files or open URLs. */
+    private static final ConfigIncluder NO_INCLUDES = (ConfigIncluder) Proxy.newProxyInstance(
+            HoconFormat.class.getClassLoader(),
+            new Class<?>[] {
+                ConfigIncluder.class, ConfigIncluderFile.class, ConfigIncluderURL.class, ConfigIncluderClasspath.class
+            },
+            (includer, method, arguments) -> {
+                if (method.getName().equals("withFallback")) {
+                    return includer;
+                }
+                throw new ConfigSyntaxException("must not include other files");
+            });
+
+    private HoconFormat() {}
+
+    static Map<String, Object> parse(String text) {
+        try {
+            Config parsed = ConfigFactory.parseString(
+                    text,
+                    ConfigParseOptions.defaults().setSyntax(ConfigSyntax.CONF).setIncluder(NO_INCLUDES));
+            Substitutions.check(parsed);
+            return parsed.resolve(ConfigResolveOptions.noSystem()).root().unwrapped();
+        } catch (ConfigException.UnresolvedSubstitution e) {
+            throw new ConfigSyntaxException(
+                    line(e) + "must define what ${...} without quotes refers to; in quotes it is plain text");
+        } catch (ConfigException e) {
+            // The library's own words quote the text, which may hold secrets.
+            throw new ConfigSyntaxException(line(e) + "must be valid HOCON: a comma or a new line between settings,"
+                    + " and quotes around values with any of : / # $ { } [ ] + , =");
+        }
+    }
+
+    static String render(Map<String, Object> tree, boolean asJson) {
+        return ConfigValueFactory.fromMap(tree)
+                .render(ConfigRenderOptions.defaults().setOriginComments(false).setJson(asJson));
+    }
+
+    private static String line(ConfigException e) {
+        return e.origin() == null || e.origin().lineNumber() < 1
+                ? ""
+                : "line " + e.origin().lineNumber() + " ";
+    }
+}

@@ -1,0 +1,91 @@
+package dev.mqttdq.config.source;
+
+import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.message.NearestName;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+/**
+ * Reads what stands below {@code mqtt-dq} in a Spring environment, straight from its property sources: no placeholder is
+ * resolved, so that <code>${topic}</code> stays itself whatever variables the process has, and no name of a bridge is
+ * changed.
+ */
+public final class SpringSettings {
+
+    public static final String PREFIX = "mqtt-dq";
+
+    /** What is read elsewhere. */
+    private static final List<String> OTHERS = List.of("config-file", "data-dir", "node-name", "viewer");
+
+    private static final List<String> SECTIONS = Stream.concat(
+                    OTHERS.stream(), Settings.ALL.byKey().keySet().stream().map(Settings::section))
+            .distinct()
+            .toList();
+
+    private static final Pattern ELEMENT = Pattern.compile("\\[([^\\]]*)]|([^.\\[]+)");
+
+    private final List<EnumerablePropertySource<?>> sources = new ArrayList<>();
+
+    public SpringSettings(ConfigurableEnvironment environment) {
+        for (PropertySource<?> source : environment.getPropertySources()) {
+            if (source instanceof EnumerablePropertySource<?> enumerable) {
+                // From the lowest precedence to the highest.
+                sources.add(0, enumerable);
+            }
+        }
+    }
+
+    /** Lays all property sources over settings of lower precedence. */
+    public Map<String, Object> over(Map<String, Object> lowest, Findings findings) {
+        List<Map<String, Object>> layers = sources.stream()
+                .map(source -> SettingsTree.of(Settings.ALL, read(source, findings), findings))
+                .toList();
+        EnvironmentNames names = new EnvironmentNames(layers.stream().reduce(lowest, SettingsTree::merged));
+        Map<String, Object> merged = lowest;
+        for (int i = 0; i < layers.size(); i++) {
+            merged = SettingsTree.merged(merged, layers.get(i));
+            if (sources.get(i) instanceof SystemEnvironmentPropertySource variables) {
+                merged = SettingsTree.merged(merged, SettingsTree.of(Settings.ALL, names.read(variables), findings));
+            }
+        }
+        return merged;
+    }
+
+    private static Map<String, Object> read(EnumerablePropertySource<?> source, Findings findings) {
+        Map<String, Object> tree = new LinkedHashMap<>();
+        for (String property : source.getPropertyNames()) {
+            // a.b[c.d].e has four elements.
+            List<String> path = ELEMENT.matcher(property)
+                    .results()
+                    .map(element -> element.group(1) != null ? element.group(1) : element.group(2))
+                    .toList();
+            if (path.size() > 1 && NearestName.uniform(path.get(0)).equals(NearestName.uniform(PREFIX))) {
+                String section = NearestName.uniform(path.get(1));
+                if (SECTIONS.stream().map(NearestName::uniform).noneMatch(section::equals)) {
+                    findings.refuse(
+                            PREFIX + "." + String.join(".", path.subList(1, path.size())),
+                            Findings.unknown(path.get(1), SECTIONS));
+                } else if (OTHERS.stream().map(NearestName::uniform).noneMatch(section::equals)) {
+                    SettingsTree.insert(tree, path.subList(1, path.size()), plain(source.getProperty(property)));
+                }
+            }
+        }
+        return tree;
+    }
+
+    /** Boot wraps texts to remember where they come from. */
+    private static @Nullable Object plain(@Nullable Object value) {
+        return value instanceof CharSequence text ? text.toString() : value;
+    }
+}

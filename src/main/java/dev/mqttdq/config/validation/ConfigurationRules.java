@@ -1,0 +1,301 @@
+package dev.mqttdq.config.validation;
+
+import dev.mqttdq.config.AccessSettings;
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.MessageQueuesSettings;
+import dev.mqttdq.config.MessageQueuesSettings.AutoCreate;
+import dev.mqttdq.config.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.NotifySettings;
+import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.config.SslSettings;
+import dev.mqttdq.config.VariableReference;
+import dev.mqttdq.config.binding.ByteSize;
+import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicPrefix;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The rules that concern more than one setting. */
+public final class ConfigurationRules {
+
+    private static final int PACKETS_IN_HEAP = 24;
+
+    private final Configuration configuration;
+    private final Findings findings;
+
+    private ConfigurationRules(Configuration configuration, Findings findings) {
+        this.configuration = configuration;
+        this.findings = findings;
+    }
+
+    public static void check(Configuration configuration, Findings findings) {
+        ConfigurationRules rules = new ConfigurationRules(configuration, findings);
+        configuration.bridges().values().forEach(rules::check);
+        rules.refuseSharedDirectories();
+        rules.warnOfSharedClientIds();
+        configuration.brokers().forEach(rules::check);
+        rules.checkReceiving(configuration.local());
+        rules.check(configuration.queues());
+        rules.check(configuration.notifying());
+        rules.refuseLoops();
+    }
+
+    private void check(BridgeSettings bridge) {
+        String path = "bridges." + bridge.name();
+        String former = bridge.renamedFrom();
+        if (former != null && configuration.bridges().containsKey(former)) {
+            findings.refuse(path + ".renamed_from", former, "must be no bridge that there is");
+        }
+        if (bridge.bufferPoolSize() < bridge.poolSize()) {
+            findings.warn(path + ".buffer_pool_size is smaller than pool_size: some connections stay idle");
+        } else if (bridge.bufferPoolSize() % bridge.poolSize() != 0) {
+            findings.warn(path + ".buffer_pool_size is no multiple of pool_size: connections get uneven shares");
+        }
+        String version = path + ".proto_ver";
+        if (!findings.concern(version)) {
+            checkPassword(bridge.remote(), bridge.protoVer(), version);
+            refuseSeveralVersions(bridge, version);
+        }
+        if (Stream.of("", ".source", ".remote").noneMatch(field -> findings.concern(path + field))) {
+            checkSource(bridge, path);
+        }
+        if (!findings.concern(path + ".filter_topic")) {
+            checkFilters(bridge, path);
+            ProfileRules.check(path, bridge, findings);
+        }
+    }
+
+    private void refuseSeveralVersions(BridgeSettings bridge, String path) {
+        configuration.bridges().values().stream()
+                .filter(other -> bridge.remote().connections() > 0
+                        && other.remote().equals(bridge.remote())
+                        && other.name().compareTo(bridge.name()) < 0
+                        && other.protoVer() != bridge.protoVer())
+                .findFirst()
+                .ifPresent(other -> findings.refuse(
+                        path,
+                        bridge.protoVer().label(),
+                        "must be that of bridge '" + other.name() + "', which shares the connections of its remote"));
+    }
+
+    private void checkSource(BridgeSettings bridge, String path) {
+        BrokerSettings source = bridge.source();
+        if (source.name().equals(bridge.remote().name())) {
+            findings.refuse(path + ".remote", source.name(), "must not be the source too");
+        }
+        boolean isV5 = source.protoVer() == ProtocolVersion.V5 && bridge.protoVer() == ProtocolVersion.V5;
+        if (bridge.site() != null && !isV5) {
+            findings.refuse(
+                    path + ".site",
+                    bridge.site(),
+                    "needs proto_ver = v5 here and in " + source.key() + ": older protocols do not carry it");
+        }
+        checkReceiving(source);
+    }
+
+    private void checkFilters(BridgeSettings bridge, String path) {
+        TopicPrefix prefix = bridge.stripPrefix();
+        if (prefix != null && !findings.concern(path + ".strip_prefix")) {
+            bridge.filterTopic().all().stream()
+                    .filter(filter -> !prefix.begins(filter))
+                    .forEach(filter -> findings.refuse(
+                            path + ".strip_prefix",
+                            prefix.value(),
+                            "must be the beginning of every filter_topic, also of " + filter.value()));
+        }
+        List<TopicFilter> overlapping = bridge.filterTopic().overlapping();
+        if (overlapping.isEmpty()) {
+            return;
+        }
+        String both = overlapping.get(0).value() + " and " + overlapping.get(1).value();
+        if (configuration.cluster().enabled()) {
+            findings.refuse(
+                    path + ".filter_topic",
+                    "must not have filters with topics in common, as " + both + ", where cluster.enabled is true: two"
+                            + " instances would get a copy each. Use one filter for both, and exclude_topic");
+        } else if (bridge.source().protoVer() != ProtocolVersion.V5) {
+            findings.warn(path + ".filter_topic: " + both + " have topics in common, and "
+                    + bridge.source().key()
+                    + ".proto_ver is " + bridge.source().protoVer().label()
+                    + ": some brokers send such messages twice, and they are forwarded twice");
+        }
+    }
+
+    private void refuseLoops() {
+        boolean topicsAreValid = configuration.bridges().keySet().stream()
+                .map(name -> "bridges." + name)
+                .noneMatch(path -> Stream.of("", ".filter_topic", ".exclude_topic", ".strip_prefix", ".remote_topic")
+                        .anyMatch(field -> findings.concern(path + field)));
+        if (!topicsAreValid) {
+            return;
+        }
+        for (LoopFinder.Loop loop : LoopFinder.among(configuration.bridges().values())) {
+            BridgeSettings first = loop.bridges().get(0);
+            String path = "bridges." + first.name() + ".remote_topic";
+            String names = loop.bridges().stream().map(BridgeSettings::name).collect(Collectors.joining("', '"));
+            findings.refuse(
+                    path,
+                    configuration.shown(path, first.remoteTopic().value()),
+                    "must not lead back: what matches " + loop.topics() + " would go round for ever through '" + names
+                            + "'; keep it out of one of them with exclude_topic, or set site (or max_hops) there");
+        }
+    }
+
+    private void checkReceiving(BrokerSettings broker) {
+        checkPassword(broker, broker.protoVer(), "proto_ver");
+        // A message is in memory several times on its way to the disk and from there, and each partition has one on its
+        // way.
+        long most = Runtime.getRuntime().maxMemory() / PACKETS_IN_HEAP;
+        if (broker.maxPacketSize() > most) {
+            findings.refuse(
+                    broker.key() + ".max_packet_size",
+                    ByteSize.format(broker.maxPacketSize()),
+                    "must be at most " + most + ", a " + PACKETS_IN_HEAP + "th of the heap, or the heap larger (-Xmx)");
+        }
+    }
+
+    /** MQTT 3.1.1 section 3.1.2.9: no password flag without a user name flag. */
+    private void checkPassword(BrokerSettings broker, ProtocolVersion version, String field) {
+        AccessSettings access = broker.access();
+        boolean hasPassword = !broker.password().isEmpty() || access.passwordFile() != null;
+        if (version != ProtocolVersion.V5
+                && broker.username().isEmpty()
+                && access.usernameFile() == null
+                && hasPassword) {
+            findings.refuse(
+                    broker.key() + (access.passwordFile() == null ? ".password" : ".password_file"),
+                    "must not be set without username where " + field + " is " + version.label());
+        }
+    }
+
+    /**
+     * No queue lies in the directory of another, around it or in its place: whoever purged the one would take the other with it.
+     * Names count without their case, since file systems may see them so.
+     */
+    private void refuseSharedDirectories() {
+        Map<Path, String> owners = new HashMap<>();
+        Path messageQueues = configuration.messageQueuesDir();
+        owners.put(place(messageQueues), "the message queues have " + messageQueues);
+        for (BridgeSettings bridge : configuration.bridges().values()) {
+            Path directory = bridge.queue().baseDir().resolve(bridge.name());
+            Path place = place(directory);
+            owners.keySet().stream()
+                    .filter(other -> other.startsWith(place) || place.startsWith(other))
+                    .findFirst()
+                    .ifPresentOrElse(
+                            other -> findings.refuse(
+                                    "bridges." + bridge.name() + ".queue.base_dir",
+                                    "must lead to a directory of its own, not to " + directory + ", as "
+                                            + owners.get(other)),
+                            () -> owners.put(place, "bridge '" + bridge.name() + "' has " + directory));
+        }
+    }
+
+    /** Where a directory is, or would be made, whatever links lead there. */
+    private static Path place(Path directory) {
+        return Path.of(resolved(directory).toString().toLowerCase(Locale.ROOT));
+    }
+
+    private static Path resolved(Path directory) {
+        try {
+            return directory.toRealPath();
+        } catch (IOException e) {
+            Path parent = directory.getParent();
+            return parent == null ? directory : resolved(parent).resolve(directory.getFileName());
+        }
+    }
+
+    private void warnOfSharedClientIds() {
+        Map<String, String> firstByClientIds = new HashMap<>();
+        for (BridgeSettings bridge : configuration.bridges().values()) {
+            String clientIds = bridge.remote().server() + " " + bridge.clientidPrefix();
+            String first = firstByClientIds.putIfAbsent(clientIds, bridge.name());
+            if (first != null && bridge.enable()) {
+                findings.warn("bridges." + bridge.name() + ".clientid_prefix is also that of bridge '" + first
+                        + "' at the same remote: their connections would take each other over");
+            }
+        }
+    }
+
+    private void check(BrokerSettings broker) {
+        String path = broker.key();
+        ProfileRules.check(broker, findings);
+        SslSettings ssl = broker.ssl();
+        if (ssl.certfile() != null && ssl.keyfile() == null) {
+            findings.refuse(path + ".ssl.keyfile", "is required beside ssl.certfile");
+        }
+        if (ssl.keyfile() != null && ssl.certfile() == null) {
+            findings.refuse(path + ".ssl.certfile", "is required beside ssl.keyfile");
+        }
+        AccessSettings access = broker.access();
+        if (access.usernameFile() != null && !broker.username().isEmpty()) {
+            findings.refuse(path + ".username_file", "must not be set beside username");
+        }
+        if (access.passwordFile() != null && !broker.password().isEmpty()) {
+            findings.refuse(path + ".password_file", "must not be set beside password");
+        }
+        String password = broker.password().value();
+        boolean hasPassword = access.passwordFile() != null
+                || !password.isEmpty() && VariableReference.nameIn(password).isEmpty();
+        if (!ssl.enable() && hasPassword) {
+            findings.warn(
+                    path + ".password is sent in plain text, because ssl.enable is false: whoever is on the way can"
+                            + " read it");
+        } else if (ssl.enable() && ssl.verify() == SslSettings.Verify.VERIFY_NONE) {
+            findings.warn(path + ".ssl.verify is verify_none: nobody checks that the broker is who it says it is");
+        }
+    }
+
+    private void check(NotifySettings notifying) {
+        for (String broker : notifying.at()) {
+            if (configuration.broker(broker) == null) {
+                findings.refuse("notify.at", broker, "must be local, or a name in remotes");
+            }
+        }
+    }
+
+    private void check(MessageQueuesSettings queues) {
+        int declared = queues.declared().size();
+        int most = queues.options().maxQueueCount();
+        if (declared > most) {
+            findings.refuse(
+                    "queues.max_queue_count",
+                    most,
+                    "must be at least the number of declared queues, which is " + declared);
+        }
+        if (declared > 0 && queues.options().enable() == Switch.OFF) {
+            findings.refuse("queues.enable", false, "must not be false where queues are declared");
+        }
+        check(queues.options().autoCreate(), "queues.auto_create", findings);
+        queues.listener().users().forEach((name, password) -> {
+            if (password.value().startsWith("{noop}")) {
+                findings.warn(SettingsTree.item("queues.listener.users", name)
+                        + " is not hashed: whoever reads the configuration knows the password");
+            }
+        });
+        queues.declared().forEach((name, queue) -> {
+            String path = SettingsTree.item("queues.declare", name);
+            String former = queue.renamedFrom();
+            if (former != null && queues.declared().containsKey(former)) {
+                findings.refuse(path + ".renamed_from", former, "must be no queue that there is");
+            }
+            queues.warnings(queue).forEach(warning -> findings.warn(path + "." + warning));
+        });
+    }
+
+    public static void check(AutoCreate autoCreate, String path, Findings findings) {
+        if (autoCreate.regular() != null && autoCreate.lastValue() != null) {
+            findings.refuse(path, "must not make both kinds of queues: set regular or lastvalue to false");
+        }
+    }
+}

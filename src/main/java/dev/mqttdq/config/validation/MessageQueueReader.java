@@ -1,0 +1,131 @@
+package dev.mqttdq.config.validation;
+
+import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.config.MessageQueuesSettings;
+import dev.mqttdq.config.MessageQueuesSettings.Options;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.SettingsReader;
+import dev.mqttdq.config.binding.SettingsTree;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Reads a message queue, or the options of all, from a plain tree with the names of the configuration, as a REST body or a stored
+ * definition is one. Nothing is substituted, and what is only ever shown is passed over. An {@link InvalidConfigurationException}
+ * names all problems at once.
+ */
+public final class MessageQueueReader {
+
+    private static final String NAME = "name";
+
+    /** What is given or shown together with a queue but does not belong to its settings. */
+    private static final List<String> BESIDE_QUEUE = List.of(NAME, "declared", "stats", "free_bytes", "warnings");
+
+    /** What lasts when a queue gets other settings. */
+    private static final List<String> LASTING = List.of("topic_filter", "is_lastvalue", "renamed_from");
+
+    private static final Settings<Options> OPTIONS = new Settings<>(Options.class);
+
+    private MessageQueueReader() {}
+
+    /**
+     * A new queue.
+     *
+     * @param configured says what is known of publishers
+     */
+    public static MessageQueueSettings created(Map<String, ?> tree, MessageQueuesSettings configured) {
+        Findings findings = new Findings();
+        String name = nameIn(tree, findings);
+        if (!findings.concern(NAME) && !MessageQueueSettings.NAME.matcher(name).matches()) {
+            findings.refuse(NAME, name, MessageQueueSettings.NAME_RULE);
+        }
+        return read(name, queue(tree, findings), new SettingsReader(findings, configured), findings);
+    }
+
+    /** What {@link EffectiveConfiguration#queue} made, under any name. */
+    public static MessageQueueSettings stored(Map<String, ?> tree) {
+        Findings findings = new Findings();
+        return read(nameIn(tree, findings), queue(tree, findings), new SettingsReader(findings), findings);
+    }
+
+    /** Other settings of a queue: what is not in the tree gets its default, or stays where it lasts. */
+    public static MessageQueueSettings updated(
+            MessageQueueSettings present, Map<String, ?> tree, MessageQueuesSettings configured) {
+        return changed(present, LASTING, tree, configured);
+    }
+
+    /** Other settings of a queue: what is not in the tree stays. */
+    public static MessageQueueSettings patched(
+            MessageQueueSettings present, Map<String, ?> tree, MessageQueuesSettings configured) {
+        return changed(present, Settings.QUEUE.byKey().keySet(), tree, configured);
+    }
+
+    private static MessageQueueSettings changed(
+            MessageQueueSettings present,
+            Collection<String> staying,
+            Map<String, ?> tree,
+            MessageQueuesSettings configured) {
+        Findings findings = new Findings();
+        String name = tree.containsKey(NAME) ? nameIn(tree, findings) : present.name();
+        if (!findings.concern(NAME) && !name.equals(present.name())) {
+            findings.refuse(NAME, name, "must be '" + present.name() + "' as in the path, and cannot be changed");
+        }
+        Map<String, Object> values = queue(EffectiveConfiguration.queue(present, Map.of()), findings);
+        values.keySet().retainAll(staying);
+        values.putAll(queue(tree, findings));
+        return read(present.name(), values, new SettingsReader(findings, configured), findings);
+    }
+
+    /** Other options: what is not in the tree stays as it is. */
+    public static Options options(Options present, Map<String, ?> tree, MessageQueuesSettings configured) {
+        Findings findings = new Findings();
+        Map<String, Object> values = uniform(OPTIONS, tree, List.of("source"), findings);
+        Map<String, Object> merged = uniform(OPTIONS, EffectiveConfiguration.options(present), List.of(), findings);
+        for (String kind : List.of("auto_create.regular", "auto_create.lastvalue")) {
+            Object itself = values.getOrDefault(kind, "");
+            if (!itself.equals("") && !(itself instanceof Boolean)) {
+                findings.refuse(kind, itself, "must be a map, or true or false");
+                values.put(kind, false);
+            }
+            // Whoever says anything about one kind of queues to be made says everything about it.
+            if (values.keySet().stream().anyMatch(key -> key.startsWith(kind))) {
+                merged.keySet().removeIf(key -> key.startsWith(kind));
+            }
+        }
+        merged.putAll(values);
+        Options options = new SettingsReader(findings, configured).read(OPTIONS, merged, "", Map.of());
+        ConfigurationRules.check(options.autoCreate(), "auto_create", findings);
+        findings.throwIfAny();
+        return options;
+    }
+
+    private static String nameIn(Map<String, ?> tree, Findings findings) {
+        if (tree.get(NAME) instanceof String name && !name.isEmpty()) {
+            return name;
+        }
+        findings.refuse(NAME, tree.get(NAME), "is required and must be text");
+        return "";
+    }
+
+    private static Map<String, Object> queue(Map<String, ?> tree, Findings findings) {
+        return uniform(Settings.QUEUE, tree, BESIDE_QUEUE, findings);
+    }
+
+    private static Map<String, Object> uniform(
+            Settings<?> settings, Map<String, ?> tree, List<String> beside, Findings findings) {
+        Map<String, Object> own = new LinkedHashMap<>(tree);
+        own.keySet().removeAll(beside);
+        return SettingsTree.of(settings, own, findings);
+    }
+
+    private static MessageQueueSettings read(
+            String name, Map<String, Object> values, SettingsReader reader, Findings findings) {
+        MessageQueueSettings settings = reader.read(Settings.QUEUE, values, "", Map.of(NAME, name));
+        findings.throwIfAny();
+        return settings;
+    }
+}

@@ -1,0 +1,99 @@
+package dev.mqttdq.config.validation;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.message.FilterLevels;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicFilters;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Topics that look alike, as what a template makes of all that a filter matches: levels as in a filter, but {@code #} may stand
+ * anywhere, for any number of levels.
+ */
+record TopicPattern(List<String> levels) {
+
+    private static final String ALL = "#";
+    private static final String ONE = "+";
+
+    TopicPattern {
+        levels = List.copyOf(levels);
+    }
+
+    static TopicPattern of(TopicFilter filter) {
+        // A topic has one level at least.
+        return filter.value().equals(ALL)
+                ? new TopicPattern(List.of(ONE, ALL))
+                : new TopicPattern(List.of(filter.value().split("/", -1)));
+    }
+
+    /** At most so many levels, and any behind them: with what grows on its way round, the search comes to an end. */
+    private static TopicPattern of(List<String> levels, int longest) {
+        return levels.size() <= longest
+                ? new TopicPattern(levels)
+                : new TopicPattern(Stream.concat(levels.subList(0, longest).stream(), Stream.of(ALL))
+                        .toList());
+    }
+
+    /** These topics as a bridge publishes them. Where a level is put together with others, it may be any. */
+    TopicPattern through(BridgeSettings bridge, int longest) {
+        List<String> published = new ArrayList<>();
+        for (String level : bridge.remoteTopic(toString()).split("/", -1)) {
+            if (level.length() > 1 && level.contains(ALL)) {
+                published.addAll(level.startsWith(ALL) ? List.of(ALL, ONE) : List.of(ONE, ALL));
+            } else {
+                published.add(level.contains(ONE) ? ONE : level);
+            }
+        }
+        return of(published, longest);
+    }
+
+    /** Those of them that a filter matches. */
+    List<TopicPattern> matching(TopicFilter filter) {
+        List<String> wanted = of(filter).levels;
+        boolean hidden = levels.get(0).startsWith("$") && !levels.get(0).equals(wanted.get(0));
+        return hidden
+                ? List.of()
+                : common(levels, wanted).map(TopicPattern::new).toList();
+    }
+
+    private static Stream<List<String>> common(List<String> mine, List<String> wanted) {
+        if (wanted.isEmpty() || mine.isEmpty()) {
+            boolean both = Stream.concat(mine.stream(), wanted.stream()).allMatch(ALL::equals);
+            return both ? Stream.of(List.of()) : Stream.empty();
+        }
+        String level = mine.get(0);
+        String other = wanted.get(0);
+        if (other.equals(ALL)) {
+            return Stream.of(mine);
+        }
+        if (level.equals(ALL)) {
+            return Stream.concat(
+                    common(rest(mine), wanted), common(mine, rest(wanted)).map(later -> joined(other, later)));
+        }
+        if (!level.equals(ONE) && !other.equals(ONE) && !level.equals(other)) {
+            return Stream.empty();
+        }
+        return common(rest(mine), rest(wanted)).map(later -> joined(level.equals(ONE) ? other : level, later));
+    }
+
+    private static List<String> rest(List<String> levels) {
+        return levels.subList(1, levels.size());
+    }
+
+    private static List<String> joined(String first, List<String> later) {
+        return Stream.concat(Stream.of(first), later.stream()).toList();
+    }
+
+    /** Whether one of these filters matches them all. */
+    boolean isWithin(TopicFilters filters) {
+        FilterLevels all = new FilterLevels(toString());
+        return filters.all().stream().anyMatch(filter -> new FilterLevels(filter.value()).covers(all));
+    }
+
+    @Override
+    public String toString() {
+        return String.join("/", levels);
+    }
+}

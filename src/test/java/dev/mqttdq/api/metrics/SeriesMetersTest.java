@@ -1,0 +1,32 @@
+package dev.mqttdq.api.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.api.metrics.Series.Line;
+import io.micrometer.core.instrument.Tags;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class SeriesMetersTest {
+
+    @Test
+    void escapesLabelValues() {
+        Series<?> enqueue = Series.ALL.get(1);
+
+        assertThat(SeriesMeters.text(Map.of(new Line(enqueue, Tags.of("bridge", "a\"b\\c\nd")), 1.0)))
+                .contains("emqx_bridge_mqtt_dq_bridge_enqueue_total{bridge=\"a\\\"b\\\\c\\nd\"} 1.0\n");
+    }
+
+    @Test
+    void namesEverySeriesAsTheCatalogueDoes() {
+        for (Series<?> series : Series.ALL) {
+            String text = SeriesMeters.text(Map.of(new Line(series, Tags.empty()), 1.0));
+
+            assertThat(text.lines())
+                    .containsExactly(
+                            "# HELP " + series.name() + " " + series.help(),
+                            "# TYPE " + series.name() + " " + (series.isCounter() ? "counter" : "gauge"),
+                            series.name() + " 1.0");
+        }
+    }
+}

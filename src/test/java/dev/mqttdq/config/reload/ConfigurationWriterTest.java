@@ -1,0 +1,462 @@
+package dev.mqttdq.config.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.groups.Tuple.tuple;
+
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.MessageQueuesSettings;
+import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.Reload;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
+import dev.mqttdq.config.source.ConfigFile;
+import dev.mqttdq.config.source.ConfigFileFormats;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.event.Level;
+
+class ConfigurationWriterTest {
+
+    private static final String PRESENT = """
+            # mine
+            remotes.r { server = "${EMQXDQ_SERVER}", username = u, password = "${EMQXDQ_PASSWORD}" }
+            bridges.b { remote = r, filter_topic = "a/#", remote_topic = "up/${topic}" }
+            local.keepalive_s = 30
+            """;
+
+    @TempDir
+    Path directory;
+
+    private final ConfigurationSources sources =
+            ConfigurationSources.hocon("").variable("EMQXDQ_SERVER", "far").variable("EMQXDQ_PASSWORD", "hunter2");
+    private final List<ConfigurationService> services = new ArrayList<>();
+
+    @AfterEach
+    void close() {
+        services.forEach(ConfigurationService::close);
+    }
+
+    @Test
+    void writesTheTextAsItStandsAndPutsItIntoForce() {
+        Fixture fixture = start("c.conf", PRESENT);
+        List<ConfigurationDiff> applied = new CopyOnWriteArrayList<>();
+        fixture.service.addListener((before, after, diff) -> applied.add(diff));
+        String text = PRESENT.replace("# mine", "# yours").replace("up/", "down/");
+
+        ConfigurationWriter.Change change = fixture.writer.write(text, Optional.of("1"));
+
+        assertThat(change.generation()).isEqualTo(2);
+        assertThat(change.diff().bridges()).isEqualTo(Map.of("b", Kind.SENDING_ONLY));
+        assertThat(applied).containsExactly(change.diff());
+        assertThat(fixture.file).content().isEqualTo(text);
+        assertThat(directory.resolve("c.conf.1.bak")).content().isEqualTo(PRESENT);
+        assertThat(fixture.service.state().generation()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"c.conf", "c.yaml", "c.json", "c"})
+    void whatWasShownComesBackUnharmed(String name) {
+        Fixture fixture = start(name, ConfigFileFormats.render(name, tree(PRESENT)));
+        Configuration before = fixture.service.current();
+        Map<String, Object> shown = EffectiveConfiguration.of(fixture.service.state());
+        String json = ConfigFileFormats.render("x.json", shown).replace("up/", "down/");
+
+        ConfigurationWriter.Change change = fixture.writer.write(json, Optional.empty());
+
+        assertThat(change.diff()).isEqualTo(new ConfigurationDiff(Map.of("b", Kind.SENDING_ONLY), false));
+        assertThat(fixture.service.current().remotes()).isEqualTo(before.remotes());
+        assertThat(fixture.service.current().local()).isEqualTo(before.local());
+        assertThat(fixture.file)
+                .content()
+                .contains("${EMQXDQ_SERVER}", "${EMQXDQ_PASSWORD}")
+                .doesNotContain("******", "hunter2", "generation");
+    }
+
+    @Test
+    void maskKeepsAPlainSecretAndOneFromOutsideTheFile() {
+        sources.property("mqtt-dq.remotes.spring.password", "outside");
+        Fixture fixture = start("c.conf", """
+                remotes.plain { server = h, username = u, password = "in\\"side" }
+                remotes.spring { server = h, username = u }
+                """);
+
+        fixture.writer.write("""
+                remotes.plain { server = h, username = v, password = "******" }
+                remotes.spring { server = h, username = v, password = "******" }
+                """, Optional.empty());
+
+        assertThat(fixture.service.current().remotes().values())
+                .extracting(
+                        BrokerSettings::username, remote -> remote.password().value())
+                .containsExactly(tuple("v", "in\"side"), tuple("v", "outside"));
+        assertThat(fixture.file).content().doesNotContain("outside", "******");
+    }
+
+    @Test
+    void queuesStayWhereTheTextHasNone() {
+        Fixture fixture = start("c.conf", PRESENT + """
+                queues {
+                  declare."a.b".topic_filter = t
+                  auto_create.lastvalue = false
+                  listener { users.worker = "{noop}hunter2", rules = [{ allow = true, topics = ["$queue/a.b"] }] }
+                }
+                """);
+        MessageQueuesSettings before = fixture.service.current().queues();
+
+        ConfigurationWriter.Change change = fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.empty());
+
+        assertThat(change.diff().queues()).isFalse();
+        assertThat(fixture.service.current().queues()).isEqualTo(before);
+        assertThat(before.declared()).containsOnlyKeys("a.b");
+    }
+
+    @Test
+    void whatIsShownOfQueuesCanBeGivenBack() {
+        Fixture fixture = start("c.conf", """
+                queues {
+                  declare."a.b".topic_filter = t
+                  listener { users.worker = "{noop}hunter2", rules = [{ allow = true, topics = ["$queue/a.b"] }] }
+                }
+                """);
+        MessageQueuesSettings before = fixture.service.current().queues();
+        String shown = ConfigFileFormats.render("x.json", EffectiveConfiguration.of(fixture.service.state()));
+        assertThat(shown).contains("******").doesNotContain("hunter2");
+
+        fixture.writer.write(shown, Optional.empty());
+
+        assertThat(fixture.service.current().queues()).isEqualTo(before);
+        assertThat(fixture.file).content().contains("{noop}hunter2").doesNotContain("******");
+    }
+
+    @ParameterizedTest
+    @MethodSource("spoiled")
+    void whatASpoiledFileNoLongerTellsStaysAsItWas(String kind, UnaryOperator<String> spoil) throws Exception {
+        Fixture fixture = start("c.conf", PRESENT + """
+                remotes.plain { server = h, username = u, password = "in-side" }
+                queues.listener { users.worker = "{noop}pass", rules = [{ allow = true, topics = ["$queue/a"] }] }
+                """);
+        Configuration before = fixture.service.current();
+        String spoiled = spoil.apply(PRESENT);
+        if (spoiled.isEmpty()) {
+            Files.delete(fixture.file);
+        } else {
+            Files.writeString(fixture.file, spoiled, StandardCharsets.ISO_8859_1);
+        }
+        assertThat(fixture.service.reload().join().outcome()).as(kind).isEqualTo(Reload.Outcome.REJECTED);
+
+        ConfigurationWriter.Change change = fixture.writer.write("""
+                remotes.r { server = "far:1883", username = v, password = "******" }
+                remotes.plain { server = h, username = v, password = "******" }
+                bridges.b { remote = r, filter_topic = "a/#", remote_topic = "down/${topic}" }
+                """, Optional.empty());
+
+        assertThat(change.generation()).isEqualTo(2);
+        Configuration after = fixture.service.current();
+        assertThat(after.remotes().values())
+                .extracting(
+                        BrokerSettings::username, remote -> remote.password().value())
+                .containsExactly(tuple("v", "in-side"), tuple("v", "hunter2"));
+        assertThat(after.local()).isEqualTo(before.local());
+        assertThat(after.queues()).isEqualTo(before.queues());
+        assertThat(fixture.file)
+                .content()
+                .contains("${EMQXDQ_SERVER}", "${EMQXDQ_PASSWORD}")
+                .doesNotContain("******", "hunter2");
+    }
+
+    static Stream<Arguments> spoiled() {
+        return Stream.of(
+                spoiled("missing", text -> ""),
+                spoiled(
+                        "syntax",
+                        text -> text.replace("username = u,", "username = u").replace("}", "")),
+                spoiled("not UTF-8", text -> text + "# \u00fc"),
+                spoiled("mistyped secret", text -> text.replace("password", "passwrod")),
+                spoiled("mistyped section", text -> text.replace("local", "loca")),
+                spoiled("mistyped field", text -> text.replace("keepalive_s", "keepalve_s")),
+                spoiled("blank", text -> "# to be done"),
+                spoiled("renamed remote", text -> text.replace("remotes.r", "remotes.x") + """
+                        local.keepalive_s = 30
+                        remotes.plain { server = h, username = u, password = "in-side" }
+                        queues.listener { users.worker = "{noop}pass", rules = [{ allow = true, topics = ["$queue/a"] }] }
+                        """));
+    }
+
+    private static Arguments spoiled(String kind, UnaryOperator<String> spoil) {
+        return Arguments.of(kind, spoil);
+    }
+
+    @Test
+    void whatIsWholeReplacesASpoiledFileAsItStands() throws Exception {
+        Fixture fixture = start("c.conf", PRESENT);
+        Files.writeString(fixture.file, "{");
+        String text = "remotes.q.server = h\nlocal {}\nqueues {}\n";
+
+        fixture.writer.write(text, Optional.empty());
+
+        assertThat(fixture.file).content().isEqualTo(text);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", " \n", "# nothing", "{}", "{generation: 1, source: x}"})
+    void emptyTextEndsNothing(String text) {
+        Fixture fixture = start("c.conf", PRESENT);
+
+        assertThatThrownBy(() -> fixture.writer.write(text, Optional.empty()))
+                .isInstanceOf(InvalidConfigurationException.class)
+                .hasMessageContaining("bridges {}");
+        assertThat(fixture.file).content().isEqualTo(PRESENT);
+
+        fixture.writer.write("bridges {}", Optional.empty());
+        assertThat(fixture.service.current().bridges()).isEmpty();
+    }
+
+    @Test
+    void maskWithoutSecretIsAProblem() {
+        Fixture fixture = start("c.conf", PRESENT);
+
+        assertThatThrownBy(() -> fixture.writer.write(
+                        "remotes.other { server = h, username = u, password = \"******\" }", Optional.empty()))
+                .isInstanceOf(InvalidConfigurationException.class)
+                .hasMessageContaining("remotes.other.password: must not be ******");
+        assertThat(fixture.file).content().isEqualTo(PRESENT);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "remotes.r { server = evil, username = u, password = \"******\" } | remotes.r",
+                "remotes.r { server = \"near:1884\", username = u, password = \"******\" } | remotes.r",
+                "remotes.r { server = near, username = u, password = \"******\", ssl.enable = true } | remotes.r",
+                "remotes.r { server = near, username = u, password = \"******\", proxy = \"http://evil:1\" } | remotes.r",
+                "remotes.r { server = near, username = u, password = \"******\" }, local { server = evil, username = u, password = \"******\" } | local",
+                "remotes.outside { server = evil, username = u, password = \"******\" } | remotes.outside",
+                "remotes.outside { server = evil, username = u } | remotes.outside",
+                "remotes.outside { server = evil, username = u, password = mine } | remotes.outside",
+            })
+    void presentPasswordGoesNowhereElse(String text, String broker) {
+        sources.property("mqtt-dq.remotes.outside.password", "hunter3");
+        Fixture fixture = start("c.conf", """
+                remotes.r { server = near, username = u, password = hunter2 }
+                remotes.outside { server = near, username = u }
+                local { username = u, password = hunter4 }
+                """);
+
+        String whole = text + (text.contains("outside") ? "" : "\nremotes.outside { server = near, username = v }");
+        assertThatThrownBy(() -> fixture.writer.preview(whole, Optional.empty()))
+                .isInstanceOfSatisfying(
+                        InvalidConfigurationException.class,
+                        refused -> assertThat(refused.problems())
+                                .singleElement()
+                                .satisfies(problem -> assertThat(problem.toString())
+                                        .startsWith(broker + ".password: ")
+                                        .contains("server", "ssl")
+                                        .doesNotContain("hunter")));
+    }
+
+    /** It might be any file of the machine. */
+    @Test
+    void nobodyHasAFileSentSomewhereByWritingHere() {
+        String present = "remotes.r { server = near, username = u, password_file = token }";
+        Fixture fixture = start("c.conf", present);
+
+        fixture.writer.write(present + "\nlocal.keepalive_s = 7", Optional.empty());
+        for (String text : List.of(
+                present.replace("near", "evil"),
+                present.replace("token", "\"/etc/shadow\""),
+                present + "\n" + present.replace("remotes.r", "remotes.new"))) {
+            assertThatThrownBy(() -> fixture.writer.preview(text, Optional.empty()))
+                    .isInstanceOf(InvalidConfigurationException.class)
+                    .hasMessageContaining(".password_file: ");
+        }
+    }
+
+    @Test
+    void whoKnowsThePasswordMayChangeTheServer() {
+        Fixture fixture = start("c.conf", "remotes.r { server = near, username = u, password = hunter2 }");
+
+        fixture.writer.write("remotes.r { server = far, username = u, password = hunter2 }", Optional.empty());
+        fixture.writer.write(
+                "remotes.r { server = \"far:1883\", username = v, password = \"******\" }", Optional.empty());
+
+        assertThat(fixture.service.current().remotes().values())
+                .extracting(remote -> remote.password().value())
+                .containsExactly("hunter2");
+    }
+
+    @Test
+    void previewChangesNothing() {
+        Fixture fixture = start("c.conf", PRESENT);
+
+        ConfigurationWriter.Change change =
+                fixture.writer.preview(PRESENT.replace("bridges.b {", "bridges.b { pool_size = 3,"), Optional.empty());
+
+        assertThat(change.generation()).isEqualTo(1);
+        assertThat(change.diff().bridges()).isEqualTo(Map.of("b", Kind.REBUILD));
+        assertThat(change.notices())
+                .extracting(Notice::text)
+                .satisfiesExactly(
+                        text -> assertThat(text).contains("buffer_pool_size"),
+                        text -> assertThat(text).contains("remotes.r.password is sent in plain text"));
+        assertThat(fixture.file).content().isEqualTo(PRESENT);
+        assertThat(fixture.service.state().generation()).isEqualTo(1);
+        assertThat(directory).isDirectoryNotContaining("glob:**.bak");
+    }
+
+    @Test
+    void refusesInvalidTextWithAllProblems() {
+        Fixture fixture = start("c.conf", PRESENT);
+
+        assertThatThrownBy(() -> fixture.writer.write("bridges.b { pool_size = 0, x = 1 }", Optional.empty()))
+                .isInstanceOfSatisfying(
+                        InvalidConfigurationException.class,
+                        refused -> assertThat(refused.problems()).hasSize(5));
+        assertThatThrownBy(() -> fixture.writer.preview("{", Optional.empty()))
+                .isInstanceOf(InvalidConfigurationException.class);
+        assertThat(fixture.file).content().isEqualTo(PRESENT);
+        assertThat(fixture.service.state().isRejected()).isFalse();
+    }
+
+    @Test
+    void tellsWhatCouldNotBePutIntoEffect() {
+        Fixture fixture = start("c.conf", PRESENT);
+        fixture.service.addListener(new ConfigurationListener() {
+            @Override
+            public void configurationChanged(Configuration before, Configuration after, ConfigurationDiff diff) {
+                // It has been tried.
+            }
+
+            @Override
+            public List<Problem> notInEffect(ConfigurationDiff diff) {
+                return List.of(new Problem("bridges.b", null, "no space left"));
+            }
+        });
+
+        ConfigurationWriter.Change change = fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.empty());
+
+        assertThat(change.generation()).isEqualTo(2);
+        assertThat(change.notices()).contains(new Notice(Level.ERROR, "bridges.b: no space left"));
+        assertThat(fixture.service.state().lastReload().outcome()).isEqualTo(Reload.Outcome.FAILED);
+    }
+
+    @Test
+    void refusesWhenSomebodyElseWasFaster() {
+        Fixture fixture = start("c.conf", PRESENT);
+        fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.of("1"));
+
+        assertThatThrownBy(() -> fixture.writer.write(PRESENT, Optional.of("1")))
+                .isInstanceOf(ConfigurationWriter.ConflictException.class)
+                .hasMessageContaining("but it is 2-");
+    }
+
+    @Test
+    void neverOverwritesAnEditOfTheFileThatItsTagDoesNotName() throws Exception {
+        Fixture fixture = start("c.conf", PRESENT);
+        String tag = fixture.writer.tag();
+
+        Files.writeString(fixture.file, PRESENT + "bridges.b.pool_size = 2");
+        assertConflict(fixture, tag);
+        assertConflict(fixture, "1");
+
+        Files.writeString(fixture.file, PRESENT + "bridges.b.pool_size = 0");
+        assertThat(fixture.service.reload().join().outcome()).isEqualTo(Reload.Outcome.REJECTED);
+        assertConflict(fixture, tag);
+        assertConflict(fixture, Long.toString(fixture.service.state().generation()));
+
+        fixture.writer.write(PRESENT, Optional.of(fixture.writer.tag()));
+        assertThat(fixture.file).content().isEqualTo(PRESENT);
+    }
+
+    @Test
+    void aTagOfAnotherProcessNamesItsOwnFileOnly() {
+        String tag = start("c.conf", PRESENT).writer.tag();
+
+        Fixture edited = start("c.conf", PRESENT.replace("up/", "down/"));
+
+        assertThat(edited.service.state().generation()).isEqualTo(1);
+        assertConflict(edited, tag);
+        assertConflict(edited, "2");
+        assertConflict(edited, "");
+        assertThat(edited.writer.preview(PRESENT, Optional.of("1")).generation())
+                .isEqualTo(1);
+    }
+
+    private static void assertConflict(Fixture fixture, String expected) {
+        for (BiFunction<String, Optional<String>, ConfigurationWriter.Change> way :
+                List.<BiFunction<String, Optional<String>, ConfigurationWriter.Change>>of(
+                        fixture.writer::write, fixture.writer::preview)) {
+            assertThatThrownBy(() -> way.apply(PRESENT, Optional.of(expected)))
+                    .isInstanceOf(ConfigurationWriter.ConflictException.class);
+        }
+    }
+
+    @Test
+    void refusesWithoutAFileOfItsOwn() throws Exception {
+        Fixture mounted = start("c.conf", PRESENT);
+        Files.createDirectory(directory.resolve("..data"));
+
+        assertThatThrownBy(() -> mounted.writer.write(PRESENT, Optional.empty()))
+                .isInstanceOf(ConfigurationWriter.NotWritableException.class)
+                .hasMessageContaining("ConfigMap");
+        assertThat(mounted.writer.preview(PRESENT, Optional.empty()).diff().isEmpty())
+                .isTrue();
+
+        Fixture fileless = start();
+        assertThatThrownBy(() -> fileless.writer.write("", Optional.empty()))
+                .isInstanceOf(ConfigurationWriter.NotWritableException.class)
+                .hasMessageContaining("mqtt-dq.config-file is not set");
+    }
+
+    private Map<String, Object> tree(String hocon) {
+        return ConfigFileFormats.parse("x.conf", hocon);
+    }
+
+    private Fixture start(String name, String text) {
+        try {
+            Path file = Files.writeString(directory.resolve(name), text);
+            sources.property("mqtt-dq.config-file", file.toString());
+            return start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            sources.property("mqtt-dq.config-file", "");
+        }
+    }
+
+    private Fixture start() {
+        ConfigurationLoader loader = sources.loader();
+        ConfigurationService service =
+                new ConfigurationService(loader, Executors.newSingleThreadScheduledExecutor(), InstantSource.system());
+        services.add(service);
+        Path file = loader.configFile().map(ConfigFile::path).orElse(directory);
+        return new Fixture(file, service, new ConfigurationWriter(loader, service));
+    }
+
+    private record Fixture(Path file, ConfigurationService service, ConfigurationWriter writer) {}
+}
