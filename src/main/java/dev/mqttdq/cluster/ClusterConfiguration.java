@@ -2,12 +2,10 @@ package dev.mqttdq.cluster;
 
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.config.ClusterSettings;
-import dev.mqttdq.config.Secret;
 import dev.mqttdq.config.reload.ConfigurationService;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.InstantSource;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,22 +42,36 @@ class ClusterConfiguration {
     }
 
     @Bean
-    PeerAccess peerAccess(ServerProperties server, SslBundles bundles, ConfigurationService configurations) {
-        ClusterSettings cluster = configurations.current().cluster();
-        if (cluster.enabled() && cluster.secret().isEmpty()) {
-            log.warn("several instances, but no mqtt-dq.cluster.secret: the others cannot ask this one, nor it them");
-        }
+    PeerAccess peerAccess(
+            ServerProperties server, SslBundles bundles, ConfigurationService configurations, Environment environment) {
         Ssl ssl = server.getSsl();
-        // Nobody knows it but this instance, which may be among its peers.
-        Secret own = new Secret(UUID.randomUUID().toString());
-        return new PeerAccess(
-                () -> {
-                    Secret shared = configurations.current().cluster().secret();
-                    return shared.isEmpty() ? own : shared;
-                },
-                // The others' certificates are checked with what this one's own server trusts.
+        PeerAccess access = new PeerAccess(
+                () -> configurations.current().cluster().secret(),
+                // Peers' certificates are verified with the trust store of this instance's own server.
                 Ssl.isEnabled(ssl) ? WebServerSslBundle.get(ssl, bundles).createSslContext() : null,
                 Objects.requireNonNullElse(server.getServlet().getContextPath(), ""));
+
+        String configured = environment.getProperty("spring.security.user.password", "");
+        String password = configured.replaceFirst("^\\{noop}", "");
+        boolean plainText = !password.isEmpty() && !configured.matches("\\{(?!noop}).+}.*");
+        warnIfNoSecret(configurations.current().cluster(), plainText);
+        configurations.addListener((before, after, diff) -> {
+            if (!before.cluster().equals(after.cluster())) {
+                warnIfNoSecret(after.cluster(), plainText);
+            }
+        });
+        return plainText
+                ? access.withFallback(environment.getProperty("spring.security.user.name", "user"), password)
+                : access;
+    }
+
+    private static void warnIfNoSecret(ClusterSettings cluster, boolean hasFallback) {
+        if (cluster.enabled() && cluster.secret().isEmpty()) {
+            log.warn(
+                    "A cluster without mqtt-dq.cluster.secret is deprecated: peers {}, and each instance keeps its own share"
+                            + " of every message queue. Set the same secret on all instances",
+                    hasFallback ? "authenticate with the API credentials" : "cannot query each other");
+        }
     }
 
     @Bean

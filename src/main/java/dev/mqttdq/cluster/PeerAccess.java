@@ -5,37 +5,56 @@ import dev.mqttdq.config.ServerAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.util.Base64;
+import java.util.UUID;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the instances ask each other: with a secret that only they know, and that opens nothing else.
+ * How peers authenticate to each other. The cluster secret grants access to status and message queues.
  *
- * @param secret as it is just now, never empty
- * @param tls whom to trust where the REST API is served with TLS; null where it is not
- * @param contextPath what precedes the paths of the API; empty for nothing
+ * @param secret the current cluster secret; empty if none is configured
+ * @param fallback the Authorization header to send if there is no cluster secret
+ * @param tls the trusted certificates if the REST API uses TLS, otherwise null
+ * @param contextPath the prefix of API paths; may be empty
  */
-public record PeerAccess(Supplier<Secret> secret, @Nullable SSLContext tls, String contextPath) {
+public record PeerAccess(
+        Supplier<Secret> secret, Secret fallback, @Nullable SSLContext tls, String contextPath) {
 
-    /** Headers of a request that one instance passes on to another: who has made it, and his roles. */
+    /** Headers of a forwarded request: the original user and that user's roles. */
     public static final String USER = "Mqtt-Dq-User";
 
     public static final String ROLES = "Mqtt-Dq-Roles";
 
-    /** @throws IllegalArgumentException for a host that no URI can name, such as one with an underscore */
+    private static final String BEARER = "Bearer ";
+
+    /** Falls back to a random token, with which an instance can still query itself. */
+    public PeerAccess(Supplier<Secret> secret, @Nullable SSLContext tls, String contextPath) {
+        this(secret, new Secret(BEARER + UUID.randomUUID()), tls, contextPath);
+    }
+
+    /** Falls back to the API credentials, which is deprecated. */
+    PeerAccess withFallback(String username, String password) {
+        String credentials = Base64.getEncoder().encodeToString(bytes(username + ":" + password));
+        return new PeerAccess(secret, new Secret("Basic " + credentials), tls, contextPath);
+    }
+
+    /** @throws IllegalArgumentException for a host that is invalid in a URI, such as one with an underscore */
     URI uri(ServerAddress address, String path) {
         return URI.create((tls == null ? "http://" : "https://") + address + contextPath + path);
     }
 
-    /** The header of a bearer token (RFC 6750). */
     String authorization() {
-        return "Bearer " + secret.get().value();
+        Secret shared = secret.get();
+        return shared.isEmpty() ? fallback.value() : BEARER + shared.value();
     }
 
-    /** Whether another instance asks, by the header that it sent. Takes as long for a secret that is nearly right. */
+    /** Whether the header holds a peer's bearer token, compared in constant time. Passwords go through the throttled login. */
     public boolean admits(@Nullable String authorization) {
-        return authorization != null && MessageDigest.isEqual(bytes(authorization), bytes(authorization()));
+        return authorization != null
+                && authorization.startsWith(BEARER)
+                && MessageDigest.isEqual(bytes(authorization), bytes(authorization()));
     }
 
     private static byte[] bytes(String text) {

@@ -26,12 +26,15 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Asks other instances over HTTP, for their view and what somebody wants to know of their message queues. Follows no redirects,
- * takes no answer above 16 MB, and does not leave connections behind that it no longer waits for. An answer comes within the limit,
+ * limits the size of responses, and does not leave connections behind that it no longer waits for. An answer comes within the limit,
  * a failure too. Thread-safe; nothing here blocks.
  */
 final class PeerClient implements AutoCloseable {
 
     private static final int MAX_ANSWER_BYTES = 16 << 20;
+    /** Forwarded responses include exports of large messages. */
+    private static final long MAX_FORWARDED_BYTES =
+            Math.max(MAX_ANSWER_BYTES, Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 4));
     // Enough for the look-up of a name that hangs not to delay the others.
     private static final int THREADS = 4;
     private static final JsonMapper JSON = JsonMapper.builder()
@@ -91,7 +94,9 @@ final class PeerClient implements AutoCloseable {
         CompletableFuture<HttpResponse<byte[]>> exchange = http.sendAsync(
                 request.build(),
                 head -> new AnswerBody(
-                        any && head.statusCode() != 401 ? null : problem(head), any ? "" : ": is it another service?"));
+                        any && head.statusCode() != 401 ? null : problem(head),
+                        any ? MAX_FORWARDED_BYTES : MAX_ANSWER_BYTES,
+                        any ? "" : ": is it another service?"));
         return exchange.copy()
                 .orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS)
                 .whenComplete((answer, failure) -> exchange.cancel(true))
@@ -138,10 +143,9 @@ final class PeerClient implements AutoCloseable {
          * @param problem why not even the first byte is taken; null where there is none
          * @param hint for who gets too many
          */
-        AnswerBody(@Nullable String problem, String hint) {
-            room = problem == null ? MAX_ANSWER_BYTES : -1;
-            refusal = new PeerException(
-                    problem == null ? "answered more than " + MAX_ANSWER_BYTES + " bytes" + hint : problem);
+        AnswerBody(@Nullable String problem, long limit, String hint) {
+            room = problem == null ? limit : -1;
+            refusal = new PeerException(problem == null ? "answered more than " + limit + " bytes" + hint : problem);
         }
 
         @Override
@@ -153,7 +157,10 @@ final class PeerClient implements AutoCloseable {
         public void onSubscribe(Subscription subscription) {
             this.subscription = subscription;
             whole.onSubscribe(subscription);
-            onNext(List.of());
+            if (room < 0) {
+                subscription.cancel();
+                whole.onError(refusal);
+            }
         }
 
         @Override
