@@ -1,6 +1,7 @@
 package dev.mqttdq;
 
 import dev.mqttdq.cli.CommandLine;
+import dev.mqttdq.config.reload.ConfigMapStartup;
 import dev.mqttdq.config.source.SecretFiles;
 import java.security.Security;
 import java.util.function.LongSupplier;
@@ -29,6 +30,8 @@ public class MqttDqApplication {
         // Brokers move: their names are asked for again at each attempt to connect.
         Security.setProperty("networkaddress.cache.ttl", "0");
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
-        SpringApplication.run(MqttDqApplication.class, args);
+        SpringApplication application = new SpringApplication(MqttDqApplication.class);
+        application.addListeners(new ConfigMapStartup());
+        application.run(args);
     }
 }

@@ -8,14 +8,15 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.bind.Name;
 
 /**
- * Several instances that share the work.
+ * Cluster mode: several instances share the messages.
  *
- * @param enabled Whether several instances share the work.
- * @param peers All instances as {@code host:port} of their REST API, this one too, and the same list everywhere: it says which of them has
- *     which message queue. Empty: Spring Cloud's discovery client is asked for the service {@code spring.application.name}.
- * @param secret With which the instances ask each other, the same for all and for nothing else. Empty: they cannot.
- * @param timeout How long the answers of the others are waited for, in milliseconds.
- * @param shareGroup Name of the shared subscription by which the instances share the local messages.
+ * @param enabled Whether this instance is part of a cluster and uses shared subscriptions.
+ * @param peers REST API address ({@code host:port}) of every instance, including this one. The list determines queue owners and must be
+ *     identical on all instances. If empty, Spring Cloud's discovery client looks up the service {@code spring.application.name}.
+ * @param secret Shared secret that authenticates peers. It grants access to status and message queues. If empty (deprecated), peers use
+ *     the API credentials and each instance keeps its own share of every queue.
+ * @param timeout Timeout for responses from peers, in milliseconds.
+ * @param shareGroup Group name of the shared subscriptions.
  */
 public record ClusterSettings(
         @DefaultValue("false") boolean enabled,
@@ -25,4 +26,9 @@ public record ClusterSettings(
 
         @DefaultValue("mqtt-dq")
         @Pattern(regexp = "[^/+#]+", message = "must be a share name: not empty, without '/', '+' and '#'")
-        String shareGroup) {}
+        String shareGroup) {
+
+    public ClusterSettings withFirstPeerOnly() {
+        return new ClusterSettings(enabled, peers.stream().limit(1).toList(), secret, timeout, shareGroup);
+    }
+}

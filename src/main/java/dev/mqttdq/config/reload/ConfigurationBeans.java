@@ -1,5 +1,6 @@
 package dev.mqttdq.config.reload;
 
+import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.KubernetesWatch;
 import dev.mqttdq.config.source.SecretFiles;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -9,6 +10,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnCloudPlatfo
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.cloud.context.refresh.ContextRefresher;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -28,6 +30,25 @@ public class ConfigurationBeans {
                 loader,
                 Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "configuration")),
                 Clock.systemUTC());
+    }
+
+    @Bean
+    @ConditionalOnCloudPlatform(CloudPlatform.KUBERNETES)
+    KubernetesEvents kubernetesEvents(ConfigurationService configurations) {
+        return new KubernetesEvents(configurations.current().nodeName(), Clock.systemUTC());
+    }
+
+    @Bean
+    @ConditionalOnCloudPlatform(CloudPlatform.KUBERNETES)
+    @ConditionalOnProperty({ConfigMapVersions.NAME, "mqtt-dq.config-file"})
+    ConfigMapWatch configMapWatch(
+            KubernetesClient client,
+            ConfigurationLoader loader,
+            ConfigurationService configurations,
+            KubernetesEvents events,
+            ConfigurableApplicationContext context) {
+        String name = context.getEnvironment().getRequiredProperty(ConfigMapVersions.NAME);
+        return new ConfigMapWatch(client, name, loader.versions().orElseThrow(), configurations, events, context);
     }
 
     @Bean

@@ -8,6 +8,8 @@ import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsReader;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.source.ConfigFile;
+import dev.mqttdq.config.source.ConfigMapSnapshot;
+import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.ConfigMaps;
 import dev.mqttdq.config.source.SpringSettings;
 import dev.mqttdq.config.validation.ConfigurationRules;
@@ -22,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.AbstractEnvironment;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MutablePropertySources;
+import org.springframework.core.env.StandardEnvironment;
 
 /**
  * Makes a whole {@link Configuration} out of the Spring environment and the configuration file, or refuses both with
@@ -36,6 +40,7 @@ public final class ConfigurationLoader {
     private final ConfigMaps configMaps;
     private final Function<String, @Nullable String> variables;
     private final Optional<ConfigFile> configFile;
+    private final Optional<ConfigMapVersions> versions;
     private final Path dataDir;
     private final String nodeName;
 
@@ -51,6 +56,9 @@ public final class ConfigurationLoader {
         this.configFile = property(environment, "config-file").map(file -> new ConfigFile(absolute(file)));
         this.dataDir = absolute(property(environment, "data-dir").orElse("./data"));
         this.nodeName = property(environment, "node-name").orElseGet(ConfigurationLoader::hostName);
+        this.versions = configFile
+                .filter(file -> environment.containsProperty(ConfigMapVersions.NAME))
+                .map(file -> new ConfigMapVersions(file, dataDir));
     }
 
     /**
@@ -60,6 +68,11 @@ public final class ConfigurationLoader {
      */
     public static Configuration ofFile(Path file, Function<String, @Nullable String> variables) {
         return new ConfigurationLoader(new AbstractEnvironment() {}, variables).load(new ConfigFile(file).tree());
+    }
+
+    /** Present if the file is a key of the service's ConfigMap. */
+    Optional<ConfigMapVersions> versions() {
+        return versions;
     }
 
     Optional<ConfigFile> configFile() {
@@ -77,15 +90,39 @@ public final class ConfigurationLoader {
      * @throws InvalidConfigurationException with all problems; nothing of it takes effect
      */
     public Configuration load() {
-        return load(tree());
+        return versions.map(known -> load(known.newest())).orElseGet(() -> load(tree()));
     }
 
     /** The configuration as it would be with this tree in the file. */
     public Configuration load(Map<String, Object> tree) {
+        return load(tree, environment.getPropertySources());
+    }
+
+    /** The configuration as it would be with this version of the ConfigMap. */
+    Configuration load(ConfigMapSnapshot snapshot) {
+        MutablePropertySources sources = new MutablePropertySources(environment.getPropertySources());
+        install(snapshot, sources);
+        return load(tree(snapshot), sources);
+    }
+
+    /** Makes the Spring properties of a valid version visible to the rest of the service. */
+    void install(ConfigMapSnapshot snapshot) {
+        install(snapshot, environment.getPropertySources());
+    }
+
+    private static void install(ConfigMapSnapshot snapshot, MutablePropertySources sources) {
+        if (sources.contains(ConfigMapSnapshot.PROPERTY_SOURCE)) {
+            sources.replace(ConfigMapSnapshot.PROPERTY_SOURCE, snapshot.properties());
+        } else {
+            sources.addAfter(StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, snapshot.properties());
+        }
+    }
+
+    private Configuration load(Map<String, Object> tree, MutablePropertySources sources) {
         Findings findings = new Findings();
         Map<String, Object> ofFile = SettingsTree.of(Settings.OF_FILE, tree, findings);
         configMaps.check();
-        Map<String, Object> all = new SpringSettings(environment).over(ofFile, findings);
+        Map<String, Object> all = new SpringSettings(sources).over(ofFile, findings);
         SettingsReader reader = new SettingsReader(findings, variables, dataDir);
         Configuration configuration = reader.read(
                 Settings.ALL,
@@ -113,7 +150,13 @@ public final class ConfigurationLoader {
      * @throws InvalidConfigurationException if it cannot be read
      */
     Map<String, Object> tree() {
-        return configFile.map(ConfigFile::tree).orElse(Map.of());
+        return versions.map(known -> tree(known.newest()))
+                .or(() -> configFile.map(ConfigFile::tree))
+                .orElse(Map.of());
+    }
+
+    Map<String, Object> tree(ConfigMapSnapshot snapshot) {
+        return snapshot.tree(configFile.orElseThrow().name());
     }
 
     /** What a value of the file stands for; null where it names a variable that is not set. */

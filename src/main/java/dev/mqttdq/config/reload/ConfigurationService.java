@@ -1,15 +1,19 @@
 package dev.mqttdq.config.reload;
 
+import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.Records;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.source.ConfigFile;
+import dev.mqttdq.config.source.ConfigMapSnapshot;
+import dev.mqttdq.config.source.ConfigMapVersions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -51,6 +55,9 @@ public final class ConfigurationService implements AutoCloseable {
     private final CompletableFuture<Void> complete = new CompletableFuture<>();
     private volatile ConfigurationState state;
     private volatile String lastRead = "";
+    private volatile boolean holdClusterMode;
+    /** Whether cluster mode is active only because of {@link #holdClusterMode}. */
+    private volatile boolean clusterModeHeld;
 
     /** Of the thread: what the file held at the last look. */
     private String seen = "";
@@ -69,11 +76,21 @@ public final class ConfigurationService implements AutoCloseable {
         this.thread = thread;
         this.clock = clock;
         boolean whole = loader.isComplete();
-        Configuration loaded = read();
-        seen = lastRead;
         Instant now = clock.instant();
+        Reload first = new Reload(now, Reload.Outcome.APPLIED, List.of());
+        Configuration loaded;
+        try {
+            loaded = read();
+        } catch (InvalidConfigurationException e) {
+            loaded = read(loader.versions().orElseThrow(() -> e).fallback());
+            first = new Reload(now, Reload.Outcome.REJECTED, e.problems());
+            log.error(
+                    "Configuration rejected; starting with the last good one. Fix the ConfigMap:\n{}",
+                    Problem.lines(e.problems()));
+        }
+        seen = lastRead;
         String source = loader.configFile().map(file -> file.path().toString()).orElse("environment");
-        state = new ConfigurationState(loaded, 1, source, now, new Reload(now, Reload.Outcome.APPLIED, List.of()));
+        state = new ConfigurationState(loaded, 1, source, now, first);
         loaded.notices().forEach(Notice::log);
         note(whole);
         if (loader.configFile().isPresent()) {
@@ -155,12 +172,49 @@ public final class ConfigurationService implements AutoCloseable {
     }
 
     private Configuration read() {
+        ConfigMapSnapshot snapshot =
+                loader.versions().map(ConfigMapVersions::newest).orElse(null);
+        if (snapshot != null) {
+            lastRead = snapshot.fingerprint();
+            return read(snapshot);
+        }
         lastRead = fingerprint();
         Map<String, Object> tree = loader.tree();
+        return validated(tree, () -> loader.load(tree));
+    }
+
+    private Configuration read(ConfigMapSnapshot snapshot) {
+        Configuration read = validated(loader.tree(snapshot), () -> loader.load(snapshot));
+        loader.versions().orElseThrow().accepted(snapshot);
+        loader.install(snapshot);
+        return read;
+    }
+
+    private Configuration validated(Map<String, Object> tree, Supplier<Configuration> load) {
         checkNext(tree);
-        Configuration read = loader.load(tree);
+        Configuration read = load.get();
         fileInForce = SettingsTree.of(Settings.OF_FILE, tree, new Findings());
         return read;
+    }
+
+    /**
+     * While held, a reload that disables cluster mode only reduces the peer list to its first entry. Replicas that are leaving
+     * still share the subscriptions and have queues to hand over.
+     */
+    public void holdClusterMode(boolean hold) {
+        holdClusterMode = hold;
+        if (!hold && clusterModeHeld && !state.isRejected()) {
+            requestReload();
+        }
+    }
+
+    private Configuration withHeldClusterMode(Configuration loaded) {
+        ClusterSettings active = current().cluster();
+        clusterModeHeld =
+                holdClusterMode && active.enabled() && !loaded.cluster().enabled();
+        return clusterModeHeld
+                ? Records.copy(Configuration.class, loaded, Map.of("cluster", active.withFirstPeerOnly()))
+                : loaded;
     }
 
     /** Only on this service's thread. */
@@ -168,7 +222,7 @@ public final class ConfigurationService implements AutoCloseable {
         Instant now = clock.instant();
         try {
             boolean whole = loader.isComplete();
-            Configuration loaded = read();
+            Configuration loaded = withHeldClusterMode(read());
             Reload reload =
                     loaded.equals(current()) ? ended(now, Reload.Outcome.UNCHANGED, List.of()) : apply(loaded, now);
             note(whole);
@@ -219,6 +273,7 @@ public final class ConfigurationService implements AutoCloseable {
      * written is left alone. Only on this service's thread.
      */
     void look() {
+        loader.versions().ifPresent(ConfigMapVersions::pollMount);
         String now = fingerprint();
         boolean settled = now.equals(seen);
         seen = now;
@@ -264,6 +319,9 @@ public final class ConfigurationService implements AutoCloseable {
     }
 
     String fingerprint() {
-        return loader.configFile().map(ConfigFile::fingerprint).orElse("");
+        return loader.versions()
+                .map(known -> known.newest().fingerprint())
+                .or(() -> loader.configFile().map(ConfigFile::fingerprint))
+                .orElse("");
     }
 }

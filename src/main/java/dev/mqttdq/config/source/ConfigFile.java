@@ -59,10 +59,15 @@ public record ConfigFile(Path path) {
     /** A short word that differs whenever the content does, and tells nothing of it; the file may be missing. */
     public String fingerprint() {
         try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(RegularFile.read(path));
-            return HexFormat.of().formatHex(hash, 0, FINGERPRINT_BYTES);
+            return fingerprint(RegularFile.read(path));
         } catch (IOException e) {
             return e.getClass().getSimpleName();
+        }
+    }
+
+    static String fingerprint(byte[] content) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content), 0, FINGERPRINT_BYTES);
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);
         }

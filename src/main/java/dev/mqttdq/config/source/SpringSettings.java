@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
@@ -26,7 +25,7 @@ public final class SpringSettings {
     public static final String PREFIX = "mqtt-dq";
 
     /** What is read elsewhere. */
-    private static final List<String> OTHERS = List.of("config-file", "data-dir", "node-name", "viewer");
+    private static final List<String> OTHERS = List.of("config-file", "data-dir", "node-name", "viewer", "kubernetes");
 
     private static final List<String> SECTIONS = Stream.concat(
                     OTHERS.stream(), Settings.ALL.byKey().keySet().stream().map(Settings::section))
@@ -37,8 +36,8 @@ public final class SpringSettings {
 
     private final List<EnumerablePropertySource<?>> sources = new ArrayList<>();
 
-    public SpringSettings(ConfigurableEnvironment environment) {
-        for (PropertySource<?> source : environment.getPropertySources()) {
+    public SpringSettings(Iterable<PropertySource<?>> propertySources) {
+        for (PropertySource<?> source : propertySources) {
             if (source instanceof EnumerablePropertySource<?> enumerable) {
                 // From the lowest precedence to the highest.
                 sources.add(0, enumerable);

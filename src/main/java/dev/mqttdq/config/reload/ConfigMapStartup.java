@@ -1,0 +1,42 @@
+package dev.mqttdq.config.reload;
+
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.source.ConfigMapSnapshot;
+import dev.mqttdq.config.source.ConfigMapVersions;
+import dev.mqttdq.config.source.SecretFiles;
+import java.util.stream.Stream;
+import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
+import org.springframework.boot.context.logging.LoggingApplicationListener;
+import org.springframework.context.ApplicationListener;
+import org.springframework.core.Ordered;
+
+/** Adds the ConfigMap's {@code application.yaml} to the environment before logging and the web server read their properties. */
+public final class ConfigMapStartup implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
+
+    @Override
+    public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
+        if (event.getEnvironment().containsProperty(ConfigMapVersions.NAME)) {
+            ConfigurationLoader loader = new ConfigurationLoader(event.getEnvironment(), SecretFiles.ofProcess());
+            loader.versions().stream()
+                    .flatMap(versions -> Stream.of(versions.newest(), versions.fallback()))
+                    .filter(snapshot -> isValid(snapshot, loader))
+                    .findFirst()
+                    .ifPresent(loader::install);
+        }
+    }
+
+    private static boolean isValid(ConfigMapSnapshot snapshot, ConfigurationLoader loader) {
+        try {
+            loader.load(snapshot);
+            return true;
+        } catch (InvalidConfigurationException e) {
+            // ConfigurationService reports the problems once logging is set up.
+            return false;
+        }
+    }
+
+    @Override
+    public int getOrder() {
+        return LoggingApplicationListener.DEFAULT_ORDER - 1;
+    }
+}

@@ -1,0 +1,101 @@
+package dev.mqttdq.config.source;
+
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Problem;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.env.YamlPropertySourceLoader;
+import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.io.ByteArrayResource;
+
+/**
+ * Both keys of the ConfigMap at one version, as unresolved text.
+ *
+ * @param config the configuration file; null if the key or the whole ConfigMap is missing
+ * @param application the key {@code application.yaml}; may be empty
+ */
+public record ConfigMapSnapshot(@Nullable String config, String application) {
+
+    /** The name of the property source that holds {@link #properties}. */
+    public static final String PROPERTY_SOURCE = "configMapSnapshot";
+
+    static final String APPLICATION = "application.yaml";
+
+    /** Reads one version: the kubelet writes each into a new directory and then swaps a link. */
+    static ConfigMapSnapshot ofMount(ConfigFile file) {
+        try {
+            while (true) {
+                Path version = file.path().toRealPath();
+                Path application = version.resolveSibling(APPLICATION);
+                ConfigMapSnapshot snapshot = new ConfigMapSnapshot(
+                        readIfPresent(version), Objects.requireNonNullElse(readIfPresent(application), ""));
+                if (version.equals(file.path().toRealPath())) {
+                    return snapshot;
+                }
+            }
+        } catch (NoSuchFileException e) {
+            return new ConfigMapSnapshot(null, "");
+        } catch (IOException e) {
+            throw invalid(file.path().toString(), "cannot be read: " + e);
+        }
+    }
+
+    private static @Nullable String readIfPresent(Path file) throws IOException {
+        try {
+            return Files.readString(file);
+        } catch (NoSuchFileException e) {
+            return null;
+        }
+    }
+
+    /** @throws InvalidConfigurationException if the key is missing or has a syntax error */
+    public Map<String, Object> tree(String key) {
+        if (config == null) {
+            throw invalid("ConfigMap", "must exist and contain the key " + key);
+        }
+        return ConfigFileFormats.parse(key, config.replaceFirst("^\uFEFF", ""));
+    }
+
+    /** @throws InvalidConfigurationException on a syntax error */
+    public MapPropertySource properties() {
+        // The strict parser first: it limits size and depth, and its errors do not quote the text.
+        ConfigFileFormats.parse(APPLICATION, application);
+        Map<String, Object> properties = new LinkedHashMap<>();
+        try {
+            for (PropertySource<?> document : new YamlPropertySourceLoader()
+                    .load(APPLICATION, new ByteArrayResource(application.getBytes(StandardCharsets.UTF_8)))) {
+                for (String name : ((EnumerablePropertySource<?>) document).getPropertyNames()) {
+                    properties.put(name, Objects.requireNonNullElse(document.getProperty(name), ""));
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return new MapPropertySource(PROPERTY_SOURCE, properties);
+    }
+
+    public String fingerprint() {
+        return ConfigFile.fingerprint((config + "\0" + application).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Not the text, which may contain passwords. */
+    @Override
+    public String toString() {
+        return "ConfigMap " + fingerprint();
+    }
+
+    private static InvalidConfigurationException invalid(String key, String problem) {
+        return new InvalidConfigurationException(List.of(new Problem(key, null, problem)));
+    }
+}

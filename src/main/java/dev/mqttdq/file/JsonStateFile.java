@@ -1,0 +1,83 @@
+package dev.mqttdq.file;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * A small versioned JSON file with state that the service can run without, so failures are logged and not thrown. A file of a
+ * newer version is neither read nor replaced. Not thread-safe.
+ */
+public final class JsonStateFile<T> {
+
+    private static final Logger log = LoggerFactory.getLogger(JsonStateFile.class);
+    private static final JsonMapper JSON = JsonMapper.builder()
+            .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+            .build();
+
+    private final Path path;
+    private final int version;
+    private final Class<T> type;
+    private @Nullable T stored;
+    private boolean newer;
+    private boolean failing;
+
+    public JsonStateFile(Path path, int version, Class<T> type) {
+        this.path = path;
+        this.version = version;
+        this.type = type;
+    }
+
+    /** Empty if the file is missing or unusable. */
+    public Optional<T> read() {
+        if (Files.notExists(path)) {
+            return Optional.empty();
+        }
+        try {
+            JsonNode content = JSON.readTree(Files.readAllBytes(path));
+            newer = content.path("version").asInt(0) > version;
+            if (newer) {
+                log.warn("Ignoring {}: a newer release wrote it. Upgrade again or delete the file", path);
+            } else {
+                stored = JSON.treeToValue(content, type);
+            }
+        } catch (IOException | JacksonException e) {
+            // Only the class: a parser's message quotes the content.
+            log.warn(
+                    "Ignoring {}: it is unreadable or corrupt ({})",
+                    path,
+                    e.getClass().getSimpleName());
+        }
+        return Optional.ofNullable(stored);
+    }
+
+    /** Replaces the file atomically and durably, unless it already has this content. */
+    public void write(T content) {
+        if (newer || content.equals(stored)) {
+            return;
+        }
+        ObjectNode json = JSON.createObjectNode().put("version", version).setAll(JSON.<ObjectNode>valueToTree(content));
+        try {
+            PrivateFiles.createDirectoryOf(path);
+            WholeFile.replace(path, ByteBuffer.wrap(JSON.writeValueAsBytes(json)), true, WholeFile::create);
+            WholeFile.sync(path.resolveSibling("."));
+            stored = content;
+            failing = false;
+        } catch (IOException e) {
+            if (!failing) {
+                log.warn("Cannot write {} ({}); retrying. Check free space and permissions", path, e.toString());
+            }
+            failing = true;
+        }
+    }
+}
