@@ -66,7 +66,20 @@ class ArchitectureTest {
         PACKAGES_IMPORT_LOWER_ONES_ONLY(ArchitectureTest::levels),
         NOBODY_IMPORTS_THE_API(root -> onlyIn(root + ".api..", root + ".api..")),
         NOBODY_IMPORTS_THE_ROOT(root -> onlyIn(root, root)),
-        ONLY_STORE_KNOWS_H2(root -> onlyIn(root + ".store..", "org.h2..")),
+        ONLY_THE_DISK_ENGINE_KNOWS_H2(root -> onlyIn(root + ".store.disk..", "org.h2..")),
+        STORED_STATE_GOES_THROUGH_THE_ENGINE(root -> noClasses()
+                .that()
+                .resideInAnyPackage(
+                        root + ".store",
+                        root + ".bridge..",
+                        root + ".queues..",
+                        root + ".ingress..",
+                        root + ".egress..",
+                        root + ".lifecycle..")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("java.nio.file..*|java.nio.channels.File.*|java.io.(RandomAccess)?File.*|" + root
+                        + ".(file|store.disk)\\..*")),
         ONLY_CONNECTIONS_KNOW_NETTY(root -> noClasses()
                 .that()
                 .resideOutsideOfPackages(root + ".mqtt..", root + ".queues.listener..")

@@ -6,10 +6,10 @@ import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.mqtt.Network;
-import dev.mqttdq.store.DirectoryMark;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.Engine;
 import dev.mqttdq.store.PartitionQueues;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 import org.springframework.context.annotation.Bean;
@@ -19,26 +19,20 @@ import org.springframework.context.annotation.Configuration;
 @Configuration(proxyBeanMethods = false)
 class BridgeConfiguration {
 
-    /** One for the process, since it knows which directories are open; it comes before all that reads the data directory. */
-    @Bean
-    PartitionQueues partitionQueues(ConfigurationService configurations, LongSupplier nanoTime) {
-        DirectoryMark.openDataDirectory(configurations.current().dataDir());
-        return new PartitionQueues(InstantSource.system(), nanoTime);
-    }
-
     @Bean
     BridgeManager bridgeManager(
             ConfigurationService configurations,
+            Engine engine,
             PartitionQueues queues,
             Flows flows,
             MeterRegistry meters,
             LongSupplier nanoTime,
             Network network) {
-        Path dataDir = configurations.current().dataDir();
+
         BridgeContext context = new BridgeContext(
                 (directory, id, settings, counters) -> queues.begin(directory, id, settings, counters, false),
-                new BridgeDirectories(dataDir),
-                new LocalSessionNotes(dataDir.resolve("local-sessions.properties")),
+                engine,
+                new LocalSessionNotes(engine.catalog(), "local-sessions.properties"),
                 flows,
                 meters,
                 configurations::isComplete,
@@ -49,8 +43,7 @@ class BridgeConfiguration {
     }
 
     @Bean
-    History bridgeHistory(BridgeManager bridges, ConfigurationService configurations) {
-        Path directory = configurations.current().dataDir().resolve("history");
-        return new History(() -> BridgeSnapshot.samples(bridges.bridges()), directory, InstantSource.system());
+    History bridgeHistory(BridgeManager bridges, Catalog catalog) {
+        return new History(() -> BridgeSnapshot.samples(bridges.bridges()), catalog, "history", InstantSource.system());
     }
 }

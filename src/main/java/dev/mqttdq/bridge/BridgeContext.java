@@ -3,6 +3,7 @@ package dev.mqttdq.bridge;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.store.Engine;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
 import java.util.function.BooleanSupplier;
@@ -18,7 +19,7 @@ import java.util.function.LongSupplier;
  */
 record BridgeContext(
         Partitions.Opener partitions,
-        BridgeDirectories directories,
+        Engine engine,
         LocalSessionNotes sessions,
         Flows flows,
         MeterRegistry meters,

@@ -7,7 +7,13 @@ import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
-import java.nio.file.Path;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.OrphanQueue;
+import dev.mqttdq.store.PartitionId;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.PartitionQueues;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.QueueCounters;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,7 +37,14 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private final BridgeContext context;
 
     BridgeManager(ConfigurationService configurations, BridgeContext context, Times times) {
-        super(Kind.BRIDGE, configurations, context.sessions(), context.nanoTime(), context.network(), times);
+        super(
+                Kind.BRIDGE,
+                configurations,
+                context.sessions(),
+                context.engine().ownership(),
+                context.nanoTime(),
+                context.network(),
+                times);
         this.context = context;
         // Before anything starts, so that nobody finds the service without the bridges it is going to have.
         addMissing(followed());
@@ -117,27 +130,42 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     @Override
     public List<OrphanQueue> orphans() {
-        return context.directories().orphans(inUse());
+        return context.engine().bridgeLogs().orphans(inUse());
     }
 
-    private List<Path> inUse() {
+    private List<LogId> inUse() {
         return all().values().stream().map(ManagedBridge::directory).toList();
     }
 
     @Override
     public long orphanedMessages(String bridge) {
         AtomicLong messages = new AtomicLong();
-        forOrphans(
-                orphans(bridge),
-                directory -> messages.addAndGet(new QueueLayout(directory).count(context.partitions())));
+        forOrphans(orphans(bridge), directory -> messages.addAndGet(count(bridge, directory)));
         return messages.get();
+    }
+
+    private long count(String bridge, LogId root) {
+        long messages = 0;
+        for (LogId log : context.engine().bridgeLogs().layout(root).all()) {
+            if (context.engine().logs().exists(log)) {
+                try (PartitionQueue open = PartitionQueues.await(context.partitions()
+                        .begin(
+                                log,
+                                new PartitionId(bridge + "-orphan", 0),
+                                PartitionSettings.UNLIMITED,
+                                new QueueCounters()))) {
+                    messages += open.snapshot().messages();
+                }
+            }
+        }
+        return messages;
     }
 
     @Override
     public List<OrphanQueue> purgeOrphans(String bridge) {
         List<OrphanQueue> found = orphans(bridge);
         forOrphans(found, directory -> {
-            context.directories().delete(directory);
+            context.engine().bridgeLogs().delete(directory);
             log.warn("{}: orphaned queue in {} purged by an operator", bridge, directory);
         });
         return found;
@@ -154,9 +182,9 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     }
 
     /** While no bridge can take them up again. */
-    private void forOrphans(List<OrphanQueue> orphans, Consumer<Path> action) {
+    private void forOrphans(List<OrphanQueue> orphans, Consumer<LogId> action) {
         change(() -> {
-            List<Path> inUse = inUse();
+            List<LogId> inUse = inUse();
             orphans.stream()
                     .map(OrphanQueue::directory)
                     .filter(directory -> !inUse.contains(directory) && !isEnding(directory))

@@ -2,6 +2,7 @@ package dev.mqttdq.bridge;
 
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.lifecycle.ScaleDown;
+import dev.mqttdq.store.OrphanQueue;
 import dev.mqttdq.store.StorageException;
 import java.util.List;
 

@@ -7,9 +7,8 @@ import dev.mqttdq.ingress.LocalSubscription;
 import dev.mqttdq.ingress.LocalSubscription.Instance;
 import dev.mqttdq.ingress.Selection;
 import dev.mqttdq.lifecycle.Managed;
+import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,19 +27,19 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
     private static final Logger log = LoggerFactory.getLogger(ManagedBridge.class);
 
     private final String name;
-    private final Predicate<Path> ending;
+    private final Predicate<LogId> ending;
     private final BridgeContext context;
     private final BridgeCounters counters;
     private final Trend trend = new Trend();
     private volatile Configuration configuration;
-    private volatile Path directory;
+    private volatile LogId directory;
     private boolean paused;
 
     /**
      * @param configuration has a bridge of this name, as all that follow
      * @param ending whether a bridge that had this directory has not ended yet
      */
-    ManagedBridge(String name, Configuration configuration, BridgeContext context, Predicate<Path> ending) {
+    ManagedBridge(String name, Configuration configuration, BridgeContext context, Predicate<LogId> ending) {
         this.name = name;
         this.ending = ending;
         this.configuration = configuration;
@@ -53,8 +52,8 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         return Objects.requireNonNull(configuration.bridges().get(name));
     }
 
-    private Path ownDirectory() {
-        return settings().queue().baseDir().resolve(name);
+    private LogId ownDirectory() {
+        return context.engine().bridgeLogs().root(settings());
     }
 
     /** Takes settings for the next start, or to be purged; a queue that is to be purged is purged where it lies. */
@@ -110,7 +109,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
     BridgeSnapshot snapshot() {
         return trend.look(
                 present(),
-                directory.toFile().getUsableSpace(),
+                context.engine().bridgeLogs().freeBytes(directory),
                 context.wallClock().instant());
     }
 
@@ -131,7 +130,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
     }
 
     @Override
-    public Path directory() {
+    public LogId directory() {
         return directory;
     }
 
@@ -160,28 +159,30 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
 
     @Override
     protected CompletableFuture<Partitions> open() {
-        context.directories().use(directory, name);
+        context.engine().bridgeLogs().register(directory, name);
         takeOver(settings().renamedFrom());
-        return CompletableFuture.completedFuture(
-                Partitions.open(settings(), directory, context.partitions(), counters));
+        return Partitions.open(settings(), directory, context, counters.queue());
     }
 
     /** Has the queue that it had under its former name, where that is known. */
     private void takeOver(@Nullable String former) {
-        Path queue = former == null ? null : context.directories().of(former).orElse(null);
+        LogId queue = former == null
+                ? null
+                : context.engine().bridgeLogs().find(former).orElse(null);
         if (queue == null) {
             return;
         }
         if (ending.test(queue)) {
             throw new StorageException(StorageException.Kind.LOCKED, "bridge '" + former + "' has not ended yet");
         }
-        new QueueLayout(directory).adopt(queue);
-        context.directories().forget(queue);
+        context.engine().bridgeLogs().adopt(directory, queue);
         log.info("{}: has the messages now that waited for '{}'", this, former);
     }
 
     @Override
     protected Bridge run(Partitions open) {
+        counters.found(open.queued());
+        open.requireAllOpen();
         String node = configuration.cluster().enabled() ? configuration.nodeName() : null;
         Bridge bridge = new Bridge(settings(), subscription(), node, open, counters, context);
         bridge.pause(paused);
@@ -199,7 +200,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         if (!context.mayPurge().getAsBoolean()) {
             return false;
         }
-        if (problem() == null && Files.isDirectory(directory)) {
+        if (problem() == null && context.engine().bridgeLogs().exists(directory)) {
             log.warn(
                     "{}: disabled in the configuration; its queue in {} is purged, {} messages with it",
                     this,
@@ -208,7 +209,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         }
         // Before, since nobody knows what is left when it fails; what a bridge finds later is counted anew.
         counters.purged();
-        context.directories().delete(directory);
+        context.engine().bridgeLogs().delete(directory);
         return true;
     }
 

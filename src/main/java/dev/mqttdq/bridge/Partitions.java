@@ -5,6 +5,9 @@ import dev.mqttdq.config.StorageSettings;
 import dev.mqttdq.config.StorageSettings.Keep;
 import dev.mqttdq.config.StorageSettings.Sync;
 import dev.mqttdq.egress.DeadLetters;
+import dev.mqttdq.store.BridgeLogs;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.LogStore;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionQueues;
@@ -15,15 +18,18 @@ import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessages;
-import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The open partitions of a bridge: those that new messages go to, and those of earlier generations, which are published
- * first ({@link QueueLayout}). Thread-safe.
+ * first ({@link BridgeLogs.Layout}). Thread-safe.
  */
 final class Partitions {
 
@@ -32,18 +38,22 @@ final class Partitions {
 
     private final DeadLetters deadLetters;
 
-    private Partitions(DeadLetters deadLetters) {
+    private final LogStore logs;
+    private @Nullable RuntimeException failure;
+
+    private Partitions(LogStore logs, DeadLetters deadLetters) {
+        this.logs = logs;
         this.deadLetters = deadLetters;
     }
 
-    private record Generation(List<PartitionQueue> queues, List<Path> directories) {}
+    private record Generation(List<PartitionQueue> queues, List<LogId> ids) {}
 
     /** Begins to open a partition, as {@link PartitionQueues#begin} does. */
     @FunctionalInterface
     interface Opener {
 
         CompletableFuture<PartitionQueue> begin(
-                Path directory, PartitionId id, PartitionSettings settings, QueueCounters counters);
+                LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters);
     }
 
     private static PartitionSettings partitionSettings(BridgeSettings settings) {
@@ -57,44 +67,62 @@ final class Partitions {
                 new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, maxAge));
     }
 
-    /**
-     * Opens all; blocks for a time that grows with the number of segment files. What is found and not counted yet is counted.
-     *
-     * @param directory of the bridge
-     * @throws StorageException where one cannot be had; none is open then
-     */
-    static Partitions open(BridgeSettings settings, Path directory, Opener opener, BridgeCounters counters) {
-        QueueLayout layout = new QueueLayout(directory);
-        layout.prepare(settings.bufferPoolSize());
-        // Counters of their own: for the bridge, a dead letter is a message that was dropped.
-        Partitions partitions = new Partitions(new DeadLetters(
-                layout.deadLetters(),
-                settings.queue().deadLetterBytes(),
-                (place, how) ->
-                        opener.begin(place, new PartitionId(settings.name() + "-dead", 0), how, new QueueCounters())));
-        try {
-            partitions.open(settings, layout.present(settings.bufferPoolSize()), opener, counters);
-            layout.surplus().forEach(directories -> partitions.open(settings, directories, opener, counters));
-            counters.found(partitions.queued());
-            return partitions;
-        } catch (RuntimeException e) {
-            counters.found(partitions.queued());
-            partitions.close();
-            throw e;
+    /** Opens all partitions in parallel. Completes normally even if some fail, so that the caller can close the others. */
+    static CompletableFuture<Partitions> open(
+            BridgeSettings settings, LogId root, BridgeContext context, QueueCounters counters) {
+        BridgeLogs.Layout layout = context.engine().bridgeLogs().prepare(root, settings.bufferPoolSize());
+        LogStore logs = context.engine().logs();
+        Opener opener = context.partitions();
+        // Separate counters: the bridge has already counted a dead letter as dropped.
+        Partitions partitions = new Partitions(
+                logs,
+                new DeadLetters(
+                        logs.exists(layout.deadLetters()),
+                        settings.queue().deadLetterBytes(),
+                        how -> opener.begin(
+                                layout.deadLetters(),
+                                new PartitionId(settings.name() + "-dead", 0),
+                                how,
+                                new QueueCounters())));
+        List<List<LogId>> generations = new ArrayList<>(layout.earlier());
+        generations.add(0, layout.current());
+        Map<LogId, CompletableFuture<PartitionQueue>> opening = new HashMap<>();
+        for (LogId log : generations.stream().flatMap(List::stream).toList()) {
+            try {
+                opening.put(
+                        log,
+                        opener.begin(
+                                log,
+                                new PartitionId(settings.name(), opening.size()),
+                                partitionSettings(settings),
+                                counters));
+            } catch (RuntimeException e) {
+                opening.put(log, CompletableFuture.failedFuture(e));
+            }
+        }
+        return CompletableFuture.allOf(opening.values().toArray(CompletableFuture[]::new))
+                .handle((all, failure) -> {
+                    generations.forEach(generation -> partitions.add(generation, opening));
+                    return partitions;
+                });
+    }
+
+    private synchronized void add(List<LogId> ids, Map<LogId, CompletableFuture<PartitionQueue>> opened) {
+        Generation generation = new Generation(new ArrayList<>(), ids);
+        generations.add(generation);
+        for (LogId id : ids) {
+            try {
+                generation.queues.add(PartitionQueues.await(Objects.requireNonNull(opened.get(id))));
+            } catch (RuntimeException e) {
+                failure = Objects.requireNonNullElse(failure, e);
+            }
         }
     }
 
-    private void open(BridgeSettings settings, List<Path> directories, Opener opener, BridgeCounters counters) {
-        Generation generation = new Generation(new ArrayList<>(), directories);
-        int first = (int) all().count();
-        generations.add(generation);
-        for (Path directory : directories) {
-            int index = first + generation.queues.size();
-            generation.queues.add(PartitionQueues.await(opener.begin(
-                    directory,
-                    new PartitionId(settings.name(), index),
-                    partitionSettings(settings),
-                    counters.queue())));
+    /** Throws the first failure of {@link #open}, if there was one. */
+    synchronized void requireAllOpen() {
+        if (failure != null) {
+            throw failure;
         }
     }
 
@@ -128,7 +156,7 @@ final class Partitions {
     synchronized void retireSurplus() {
         Generation empty = generations.remove(1);
         empty.queues.forEach(PartitionQueue::close);
-        empty.directories.forEach(PartitionQueues::delete);
+        empty.ids.forEach(logs::delete);
     }
 
     /** The present generation, then the earlier ones. */

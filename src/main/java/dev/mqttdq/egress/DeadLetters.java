@@ -11,12 +11,9 @@ import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StoredMessages.Place;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -29,25 +26,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeadLetters {
 
-    private final Path directory;
-    private final BiFunction<Path, PartitionSettings, CompletableFuture<PartitionQueue>> opener;
+    private final Function<PartitionSettings, CompletableFuture<PartitionQueue>> opener;
     private long mostBytes;
     private @Nullable CompletableFuture<PartitionQueue> queue;
     private volatile @Nullable String last;
 
     /**
-     * @param directory of the partition, which may be missing
+     * @param stored whether the partition exists already
      * @param mostBytes the oldest go beyond; 0 keeps none
      * @param opener begins to open it
      */
     public DeadLetters(
-            Path directory,
-            long mostBytes,
-            BiFunction<Path, PartitionSettings, CompletableFuture<PartitionQueue>> opener) {
-        this.directory = directory;
+            boolean stored, long mostBytes, Function<PartitionSettings, CompletableFuture<PartitionQueue>> opener) {
+
         this.mostBytes = mostBytes;
         this.opener = opener;
-        if (Files.isDirectory(directory)) {
+        if (stored) {
             open();
         }
     }
@@ -55,7 +49,7 @@ public final class DeadLetters {
     private CompletableFuture<PartitionQueue> open() {
         CompletableFuture<PartitionQueue> present = queue;
         if (present == null) {
-            present = opener.apply(directory, settings());
+            present = opener.apply(settings());
             queue = present;
         }
         return present;

@@ -1,8 +1,8 @@
 package dev.mqttdq.ingress;
 
-import dev.mqttdq.store.PropertiesFile;
-import java.io.IOException;
-import java.nio.file.Path;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.VersionedProperties;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -26,12 +26,51 @@ public final class LocalSessionNotes {
     /** Its line. */
     private static final int BRIDGE = 1;
 
-    private final Path file;
+    /** Version 1 had no line for the bridge. Versions 1 and 2 had no header, so each entry is recognized by its shape. */
+    private static final int VERSION = 3;
+
+    /** The bridge of a version 1 entry, until one claims it by its client ID. */
+    private static final String UNCLAIMED = "";
+
+    private final Catalog catalog;
+    private final String key;
     private final Properties notes;
 
-    public LocalSessionNotes(Path file) {
-        this.file = file;
-        notes = PropertiesFile.read(file);
+    public LocalSessionNotes(Catalog catalog, String key) {
+        this.catalog = catalog;
+        this.key = key;
+        VersionedProperties stored = VersionedProperties.read(catalog, key, VERSION);
+        notes = stored.properties();
+        if (stored.version() < VERSION) {
+            notes.stringPropertyNames().forEach(this::migrate);
+            save();
+        }
+    }
+
+    private void migrate(String clientId) {
+        List<String> lines = new ArrayList<>(lines(clientId));
+        // A subscription starts with a QoS and a space; a bridge's name never does.
+        if (lines.size() == BRIDGE || lines.size() > BRIDGE && lines.get(BRIDGE).matches("(?s)[012] .*")) {
+            lines.add(BRIDGE, UNCLAIMED);
+            notes.setProperty(clientId, String.join("\n", lines) + "\n");
+        }
+    }
+
+    /** Assigns the first of these version 1 sessions to a bridge, unless the bridge already has a session at this server. */
+    synchronized void claimLegacy(String bridge, List<String> clientIds, String server) {
+        if (of(bridge, server).isEmpty()) {
+            clientIds.stream()
+                    .filter(clientId -> isOf(UNCLAIMED, clientId) && isAt(server, lines(clientId)))
+                    .findFirst()
+                    .ifPresent(clientId -> assign(clientId, bridge));
+        }
+    }
+
+    private String assign(String clientId, String bridge) {
+        List<String> lines = new ArrayList<>(lines(clientId));
+        lines.set(BRIDGE, bridge);
+        put(clientId, lines);
+        return clientId;
     }
 
     /**
@@ -40,14 +79,7 @@ public final class LocalSessionNotes {
      */
     synchronized Optional<String> claim(String bridge, @Nullable String formerly, String server) {
         Optional<String> own = of(bridge, server);
-        return formerly == null
-                ? own
-                : own.or(() -> of(formerly, server).map(clientId -> {
-                    List<String> lines = new ArrayList<>(lines(clientId));
-                    lines.set(BRIDGE, bridge);
-                    put(clientId, lines);
-                    return clientId;
-                }));
+        return formerly == null ? own : own.or(() -> of(formerly, server).map(clientId -> assign(clientId, bridge)));
     }
 
     private Optional<String> of(String bridge, String server) {
@@ -167,10 +199,10 @@ public final class LocalSessionNotes {
 
     private void save() {
         try {
-            PropertiesFile.write(file, notes);
-        } catch (IOException e) {
+            new VersionedProperties(VERSION, notes).write(catalog, key);
+        } catch (StorageException e) {
             // The session works without its note; only a later change of its filter might not be noticed.
-            log.warn("cannot write {}: {}", file, e.toString());
+            log.warn("Cannot save the broker sessions: {}", e.getMessage());
         }
     }
 }

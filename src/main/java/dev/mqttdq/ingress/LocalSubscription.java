@@ -44,6 +44,14 @@ public record LocalSubscription(
             Selection wanted,
             Instance instance,
             LocalSessionNotes sessions) {
+        for (String owner : formerly == null ? List.of(bridge) : List.of(bridge, formerly)) {
+            String alone = prefix(source) + owner;
+            String clustered = alone + "-" + ClientIdHash.of(instance.node());
+            sessions.claimLegacy(
+                    owner,
+                    instance.shareGroup() == null ? List.of(alone, clustered) : List.of(clustered, alone),
+                    source.server());
+        }
         String name =
                 prefix(source) + bridge + (instance.shareGroup() == null ? "" : "-" + ClientIdHash.of(instance.node()));
         String clientId =

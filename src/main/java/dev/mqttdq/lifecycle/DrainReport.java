@@ -1,7 +1,7 @@
 package dev.mqttdq.lifecycle;
 
 import dev.mqttdq.message.Labelled;
-import java.nio.file.Path;
+import dev.mqttdq.store.LogId;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +50,7 @@ public record DrainReport(State state, List<Remains> bridges, List<Remains> queu
      */
     public record Remains(
             String name,
-            Path directory,
+            LogId directory,
             long remaining,
             boolean sessionEnded,
             @Nullable String reason) {

@@ -1,13 +1,10 @@
 package dev.mqttdq.lifecycle;
 
-import dev.mqttdq.file.PrivateFiles;
-import java.io.IOException;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.StorageException;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.LocalDate;
@@ -33,12 +30,14 @@ import org.springframework.scheduling.annotation.Scheduled;
 public final class History {
 
     private static final Logger log = LoggerFactory.getLogger(History.class);
+    private static final String HEADER = "#version=1\n";
     private static final int MINUTES = 24 * 60;
     private static final int SECONDS = 60;
     private static final Pattern LINE = Pattern.compile("\\d{1,9},[^,]+(,\\d{1,9}){4},[a-z]+");
 
     private final Supplier<List<Sample>> samples;
-    private final Path directory;
+    private final Catalog catalog;
+    private final String group;
     private final InstantSource clock;
     /** By name and minute modulo their number. */
     private final Map<String, Point[]> days = new HashMap<>();
@@ -98,17 +97,20 @@ public final class History {
             List<@Nullable Integer> waiting,
             List<@Nullable String> status) {}
 
-    /** @param directory where to keep it, and nothing else; need not exist */
-    public History(Supplier<List<Sample>> samples, Path directory, InstantSource clock) {
+    /** @param group the catalog group that holds this history and nothing else */
+    public History(Supplier<List<Sample>> samples, Catalog catalog, String group, InstantSource clock) {
         this.samples = samples;
-        this.directory = directory;
+        this.catalog = catalog;
+        this.group = group;
         this.clock = clock;
         try {
-            for (Path file : files()) {
-                Files.readAllLines(file, StandardCharsets.UTF_8).forEach(this::read);
+            for (String key : documents()) {
+                catalog.read(key)
+                        .ifPresent(day ->
+                                new String(day, StandardCharsets.UTF_8).lines().forEach(this::read));
             }
-        } catch (IOException e) {
-            log.warn("the history in {} cannot be read and begins anew: {}", directory, e.toString());
+        } catch (StorageException e) {
+            log.warn("Cannot load the history: {}; starting with an empty one", e.getMessage());
         }
     }
 
@@ -116,15 +118,8 @@ public final class History {
         return (int) (clock.instant().getEpochSecond() / SECONDS);
     }
 
-    private List<Path> files() throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return List.of();
-        }
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(file -> file.toString().endsWith(".csv"))
-                    .sorted()
-                    .toList();
-        }
+    private List<String> documents() {
+        return catalog.list(group).stream().filter(key -> key.endsWith(".csv")).toList();
     }
 
     /** A line that a crash has cut off is left out. */
@@ -175,23 +170,17 @@ public final class History {
             return;
         }
         LocalDate today = LocalDate.ofInstant(clock.instant(), ZoneOffset.UTC);
-        Path file = directory.resolve(today + ".csv");
+        String key = group + "/" + today + ".csv";
         try {
-            if (!Files.exists(file)) {
-                PrivateFiles.createDirectories(directory);
-                Files.createFile(file, PrivateFiles.ofFile());
-                String yesterday = today.minusDays(1) + ".csv";
-                for (Path old : files()) {
-                    if (old.getFileName().toString().compareTo(yesterday) < 0) {
-                        Files.delete(old);
-                    }
-                }
-            }
-            Files.write(file, lines, StandardCharsets.UTF_8, StandardOpenOption.APPEND);
+            List<String> stored = documents();
+            String yesterday = group + "/" + today.minusDays(1) + ".csv";
+            stored.stream().filter(old -> old.compareTo(yesterday) < 0).forEach(catalog::delete);
+            String text = (stored.contains(key) ? "" : HEADER) + String.join("\n", lines) + "\n";
+            catalog.append(key, text.getBytes(StandardCharsets.UTF_8));
             failed = false;
-        } catch (IOException e) {
+        } catch (StorageException e) {
             if (!failed) {
-                log.warn("the history in {} cannot be written: {}", directory, e.toString());
+                log.warn("Cannot save the history: {}; it is kept in memory until a restart", e.getMessage());
             }
             failed = true;
         }

@@ -12,9 +12,10 @@ import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.SessionRuntime;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.Ownership;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -56,12 +57,13 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private final Kind kind;
     private final ConfigurationService configurations;
     private final LocalSessionNotes sessions;
+    private final Ownership ownership;
     private final EventLoop loop;
     private final SessionEnds ends;
     private final Times times;
     private final Map<String, M> all = new ConcurrentSkipListMap<>();
     /** The directories of those that are being ended. */
-    private final Set<Path> ending = ConcurrentHashMap.newKeySet();
+    private final Set<LogId> ending = ConcurrentHashMap.newKeySet();
 
     private volatile Configuration followed;
     private volatile boolean draining;
@@ -87,12 +89,14 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             Kind kind,
             ConfigurationService configurations,
             LocalSessionNotes sessions,
+            Ownership ownership,
             LongSupplier nanoTime,
             Network network,
             Times times) {
         this.kind = kind;
         this.configurations = configurations;
         this.sessions = sessions;
+        this.ownership = ownership;
         this.times = times;
         loop = new EventLoop(kind.label() + "-manager", nanoTime);
         ends = new SessionEnds(sessions, new SessionRuntime(loop, network, InstantSource.system()));
@@ -163,6 +167,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     public void start() {
         running = true;
         active = true;
+        ownership.watch(() -> execute(this::settle));
         begin();
         if (!configurations.isComplete()) {
             configurations.whenComplete(this::begin);
@@ -198,13 +203,12 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         if (!active) {
             return;
         }
+        all.values().forEach(one -> one.runsElsewhere(!ownership.isLocal(one.directory())));
         boolean tidied = tidy();
         if (configurations.isComplete()) {
             ends.endAllBut(clientIds(), followed.brokers());
         }
-        end(all.values().stream()
-                .filter(one -> !one.isWanted() && one.running() != null)
-                .toList());
+        end(all.values().stream().filter(Managed::mustStop).toList());
         List<M> unsettled =
                 all.values().stream().filter(one -> !one.isSettled()).toList();
         AllAtOnce.await(unsettled.stream().map(this::open).toList(), OPENING_PATIENCE);
@@ -290,7 +294,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     /** Ends some, all at the same time; their messages stay on disk. */
     protected final void end(Collection<M> ended) {
         atOnce(ended.stream().filter(one -> ending.add(one.directory())).toList(), one -> {
-            Path directory = one.directory();
+            LogId directory = one.directory();
             try {
                 one.stop();
             } finally {
@@ -300,7 +304,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     }
 
     /** Whether one that had this directory has not ended yet. */
-    protected final boolean isEnding(Path directory) {
+    protected final boolean isEnding(LogId directory) {
         return ending.contains(directory);
     }
 
@@ -406,6 +410,6 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     }
 
     private Stream<M> wanted() {
-        return all.values().stream().filter(Managed::isWanted);
+        return all.values().stream().filter(one -> one.isWanted() && !one.runsElsewhere());
     }
 }

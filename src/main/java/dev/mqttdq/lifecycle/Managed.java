@@ -3,9 +3,9 @@ package dev.mqttdq.lifecycle;
 import dev.mqttdq.ingress.IngressState;
 import dev.mqttdq.ingress.IngressState.Presence;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.StorageException;
-import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,12 +34,13 @@ public abstract class Managed<S, R extends Running> {
     private volatile @Nullable R running;
     private volatile @Nullable String problem;
     private volatile boolean draining;
+    private volatile boolean elsewhere;
     private boolean retired;
 
     public abstract String name();
 
     /** Where its messages lie. */
-    public abstract Path directory();
+    public abstract LogId directory();
 
     /** Whether it is to run. */
     protected abstract boolean isWanted();
@@ -94,8 +95,24 @@ public abstract class Managed<S, R extends Running> {
         retired = false;
     }
 
+    /** Whether another instance owns it. Unlike an unwanted one, it keeps its messages and its broker session. */
+    public final boolean runsElsewhere() {
+        return elsewhere;
+    }
+
+    final void runsElsewhere(boolean now) {
+        elsewhere = now;
+    }
+
+    final boolean mustStop() {
+        return (elsewhere || !isWanted()) && (running != null || opening != null);
+    }
+
     /** Whether it is as it is to be, or about to. */
     final boolean isSettled() {
+        if (elsewhere) {
+            return true;
+        }
         return isWanted() ? running != null || opening != null : running == null && retired;
     }
 

@@ -369,7 +369,7 @@ final class Dispatcher {
         return consumer.offer(
                 new Delivery(
                         offset,
-                        surroundings.queueId() + "-" + offset,
+                        surroundings.queueId() + "-" + surroundings.sent().messageId(offset, message),
                         settings.topicForm(),
                         message,
                         attempt,

@@ -6,6 +6,7 @@ import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.ingress.IngressState;
 import dev.mqttdq.lifecycle.Managed;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -13,8 +14,6 @@ import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessage;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.Optional;
@@ -91,7 +90,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                 || isOpening()
                 || switch (context.instances().ownerOf(name())) {
                     case THIS -> true;
-                    case ANOTHER -> Files.exists(directory());
+                    case ANOTHER -> context.stores().exists(definition.id());
                     case UNKNOWN -> false;
                 };
     }
@@ -120,7 +119,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     }
 
     @Override
-    public Path directory() {
+    public LogId directory() {
         return context.stores().directory(definition.id());
     }
 

@@ -334,7 +334,7 @@ final class MessageQueue implements Running {
         } finally {
             store.close();
             deadLetters.close();
-            loop.execute(sent::close);
+
             loop.close();
             runtime.network().held().leave();
         }

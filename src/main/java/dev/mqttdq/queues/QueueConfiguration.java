@@ -6,8 +6,9 @@ import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.Engine;
 import dev.mqttdq.store.PartitionQueues;
-import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 import org.springframework.context.annotation.Bean;
@@ -19,19 +20,20 @@ class QueueConfiguration {
     @Bean
     QueueManager messageQueues(
             ConfigurationService configurations,
+            Engine engine,
             PartitionQueues partitions,
             Flows flows,
             LongSupplier nanoTime,
             Network network,
             Instances instances) {
         Configuration configuration = configurations.current();
-        Path directory = configuration.messageQueuesDir();
+
         return new QueueManager(
                 configurations,
                 new QueueContext(
-                        QueueRegistry.open(directory, configuration.queues()),
-                        new QueueStores(directory, partitions),
-                        new LocalSessionNotes(configuration.dataDir().resolve("queue-sessions.properties")),
+                        QueueRegistry.open(engine.catalog(), configuration.queues()),
+                        new QueueStores(engine, partitions),
+                        new LocalSessionNotes(engine.catalog(), "queue-sessions.properties"),
                         new Subscriptions(configuration.nodeName(), instances, network, nanoTime),
                         instances,
                         flows,
@@ -40,9 +42,11 @@ class QueueConfiguration {
     }
 
     @Bean
-    History queueHistory(QueueManager queues, ConfigurationService configurations) {
-        Path directory = configurations.current().dataDir().resolve("queue-history");
+    History queueHistory(QueueManager queues, Catalog catalog) {
         return new History(
-                () -> queues.queues().stream().map(QueueView::sample).toList(), directory, InstantSource.system());
+                () -> queues.queues().stream().map(QueueView::sample).toList(),
+                catalog,
+                "queue-history",
+                InstantSource.system());
     }
 }

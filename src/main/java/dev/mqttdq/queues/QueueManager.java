@@ -70,7 +70,14 @@ final class QueueManager extends LifecycleManager<ManagedQueue> implements Messa
     private volatile boolean drainAsked;
 
     QueueManager(ConfigurationService configurations, QueueContext context) {
-        super(Kind.QUEUE, configurations, context.sessions(), context.nanoTime(), context.network(), Times.DEFAULT);
+        super(
+                Kind.QUEUE,
+                configurations,
+                context.sessions(),
+                context.stores().ownership(),
+                context.nanoTime(),
+                context.network(),
+                Times.DEFAULT);
         this.context = context;
         instances = context.instances();
         deadLetters = new DeadLetterPost(instances, this::execute);

@@ -6,8 +6,8 @@ import dev.mqttdq.config.MessageQueuesSettings.Options;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.queues.QueueRefusedException.Kind;
 import dev.mqttdq.queues.RegistryFile.Content;
+import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.StorageException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,8 +54,8 @@ public final class QueueRegistry {
     /** Why the disk is behind; null where it is not. */
     private volatile @Nullable String unsaved;
 
-    QueueRegistry(Path directory, MessageQueuesSettings configured, Supplier<String> ids) {
-        this.file = new RegistryFile(directory.resolve("registry.json"));
+    QueueRegistry(Catalog catalog, String key, MessageQueuesSettings configured, Supplier<String> ids) {
+        this.file = new RegistryFile(catalog, key);
         this.ids = ids;
         this.configured = configured;
         content = file.read(configured, damages);
@@ -64,11 +64,12 @@ public final class QueueRegistry {
         configured(configured);
     }
 
-    /** The registry in a directory, which is made as soon as there is something to store. */
-    public static QueueRegistry open(Path directory, MessageQueuesSettings configured) {
+    /** Loads the registry; nothing is written until there is something to store. */
+    public static QueueRegistry open(Catalog catalog, MessageQueuesSettings configured) {
         // Fit for a directory and the client id of an old broker.
         return new QueueRegistry(
-                directory,
+                catalog,
+                QueueStores.GROUP + "/registry.json",
                 configured,
                 () -> UUID.randomUUID().toString().replace("-", "").substring(0, 16));
     }

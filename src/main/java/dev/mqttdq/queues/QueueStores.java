@@ -1,49 +1,42 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.egress.DeadLetters;
-import dev.mqttdq.file.PrivateFiles;
-import dev.mqttdq.file.WholeFile;
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.Ownership;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
-import dev.mqttdq.store.StorageException;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToIntFunction;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the queues keep their messages.
- *
- * <pre>
- * &lt;data-dir&gt;/message_queues/
- *   &lt;id&gt;/           a queue's partition
- *   &lt;id&gt;.sent       how far they were handed out
- *   &lt;id&gt;-dead/      its dead letters, once there were some
- *   &lt;id&gt;.deleted    the queue is being deleted: its directory must go, also after a crash
- * </pre>
- *
- * Named by the id and not by the queue, so that a queue made anew inherits nothing. Every method throws
- * {@link StorageException} where the disk does not do what it is asked.
+ * The stored state of each queue: its log, its dead letters, and the catalog entries {@code <id>.sent} ({@link SentMark}) and
+ * {@code <id>.deleted}. All are named by ID, so that a recreated queue inherits nothing. Methods throw {@link StorageException}.
  */
 final class QueueStores {
+
+    static final String GROUP = "message_queues";
 
     private static final String DELETED = ".deleted";
     private static final String SENT = ".sent";
 
-    private final Path directory;
+    private final Engine engine;
     private final PartitionQueues partitions;
 
-    QueueStores(Path directory, PartitionQueues partitions) {
-        this.directory = directory;
+    QueueStores(Engine engine, PartitionQueues partitions) {
+        this.engine = engine;
         this.partitions = partitions;
+    }
+
+    Ownership ownership() {
+        return engine.ownership();
     }
 
     /** Begins to open a queue's messages; fails where another process has them. */
@@ -53,86 +46,64 @@ final class QueueStores {
         return partitions.begin(directory(definition.id()), id, settings, counters, countFound);
     }
 
-    /** What a queue has given up; deleted with it. */
     DeadLetters deadLetters(QueueDefinition definition) {
+        LogId log = engine.deadLetterLog(definition.id());
+        PartitionId id = new PartitionId("$queue/" + definition.name() + "-dead", 0);
         return new DeadLetters(
-                dead(definition.id()),
+                engine.logs().exists(log),
                 definition.settings().deadLetterBytes(),
-                (place, how) -> partitions.begin(
-                        place,
-                        new PartitionId("$queue/" + definition.name() + "-dead", 0),
-                        how,
-                        new QueueCounters(),
-                        false));
+                how -> partitions.begin(log, id, how, new QueueCounters(), false));
     }
 
-    /** How far a queue has handed out what it has; deleted with it. */
     SentMark sent(String id, @Nullable ToIntFunction<BridgeMessage> priority) {
-        return new SentMark(directory.resolve(id + SENT), priority);
+        return new SentMark(engine.catalog(), key(id, SENT), priority);
     }
 
-    private Path dead(String id) {
-        return directory.resolve(id + "-dead");
+    LogId directory(String id) {
+        return engine.queueLog(id);
     }
 
-    /** Where a queue's messages lie. */
-    Path directory(String id) {
-        return directory.resolve(id);
+    boolean exists(String id) {
+        return engine.logs().exists(directory(id));
     }
 
-    /** Notes that a queue is going to be deleted. */
+    boolean hasDeadLetters(String id) {
+        return engine.logs().exists(engine.deadLetterLog(id));
+    }
+
+    /** Records the intent to delete a queue, so that the deletion resumes after a crash. Empty, so that it works on a full disk. */
     void condemn(String id) {
-        try {
-            PrivateFiles.createDirectories(directory);
-            WholeFile.create(mark(id)).close();
-        } catch (IOException e) {
-            throw StorageException.of("cannot write", mark(id), e);
-        }
+        engine.catalog().write(key(id, DELETED), new byte[0], Catalog.Durability.BEST_EFFORT);
     }
 
-    /** The queue is not deleted after all. */
+    /** Cancels {@link #condemn}. */
     void pardon(String id) {
-        deleteFile(mark(id));
+        engine.catalog().delete(key(id, DELETED));
     }
 
-    private static void deleteFile(Path file) {
-        try {
-            Files.deleteIfExists(file);
-        } catch (IOException e) {
-            throw StorageException.of("cannot delete", file, e);
-        }
-    }
-
-    /** Ids of queues whose deletion has begun. */
+    /** The IDs of queues whose deletion has begun. */
     List<String> condemned() {
-        if (Files.notExists(directory)) {
-            return List.of();
-        }
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.map(file -> file.getFileName().toString())
-                    .filter(name -> name.endsWith(DELETED))
-                    .map(name -> name.substring(0, name.length() - DELETED.length()))
-                    .toList();
-        } catch (IOException e) {
-            throw StorageException.of("cannot read", directory, e);
-        }
+        return engine.catalog().list(GROUP).stream()
+                .filter(key -> key.endsWith(DELETED))
+                .map(key -> key.substring(GROUP.length() + 1, key.length() - DELETED.length()))
+                .toList();
     }
 
-    /** Deletes a closed queue's messages, then the note. */
+    /** Deletes a closed queue. */
     void delete(String id) {
-        PartitionQueues.delete(dead(id));
+        engine.logs().delete(engine.deadLetterLog(id));
         deleteWaiting(id);
         pardon(id);
     }
 
-    /** Deletes all of a closed queue but its dead letters; whether it has some. */
+    /** Deletes a closed queue except its dead letters, and returns whether it has any. */
     boolean deleteWaiting(String id) {
-        PartitionQueues.delete(directory(id));
-        deleteFile(directory.resolve(id + SENT));
-        return Files.exists(dead(id));
+        engine.logs().delete(directory(id));
+        engine.catalog().delete(key(id, SENT));
+        return hasDeadLetters(id);
     }
 
-    private Path mark(String id) {
-        return directory.resolve(id + DELETED);
+    private static String key(String id, String suffix) {
+        return GROUP + "/" + id + suffix;
     }
 }

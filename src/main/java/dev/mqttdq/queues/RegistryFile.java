@@ -5,12 +5,9 @@ import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Options;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.validation.MessageQueueReader;
-import dev.mqttdq.file.PrivateFiles;
-import dev.mqttdq.file.VersionedFile;
+import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.StorageException;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,12 +38,12 @@ final class RegistryFile {
     private static final JsonMapper JSON =
             JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
 
-    private final Path path;
-    private final VersionedFile file;
+    private final Catalog catalog;
+    private final String key;
 
-    RegistryFile(Path path) {
-        this.path = path;
-        this.file = new VersionedFile(path);
+    RegistryFile(Catalog catalog, String key) {
+        this.catalog = catalog;
+        this.key = key;
     }
 
     /** Queues by name, and the options where they are not those of the configuration. */
@@ -65,35 +62,32 @@ final class RegistryFile {
      * @throws StorageException if the disk fails, or a later version of the service has written the file
      */
     Content read(MessageQueuesSettings configured, List<String> damages) {
-        if (Files.notExists(path)) {
+        byte[] document = catalog.read(key).orElse(null);
+        if (document == null) {
             return Content.NONE;
         }
         List<String> found = new ArrayList<>();
-        try {
-            Map<String, Object> tree = parse(found);
-            SortedMap<String, QueueDefinition> queues = new TreeMap<>();
-            if (tree.get("queues") instanceof List<?> list) {
-                list.forEach(stored -> read(stored, queues, found));
-            } else if (found.isEmpty()) {
-                found.add("it has no list of queues");
-            }
-            Options options = options(configured, tree.get("options"), found);
-            if (!found.isEmpty()) {
-                damages.add("The registry of queues was damaged and is kept as " + moveAside() + ": "
-                        + String.join("; ", found));
-            }
-            return new Content(queues, options);
-        } catch (IOException e) {
-            throw StorageException.of("cannot read", path, e);
+        Map<String, Object> tree = parse(document, found);
+        SortedMap<String, QueueDefinition> queues = new TreeMap<>();
+        if (tree.get("queues") instanceof List<?> list) {
+            list.forEach(stored -> read(stored, queues, found));
+        } else if (found.isEmpty()) {
+            found.add("it has no list of queues");
         }
+        Options options = options(configured, tree.get("options"), found);
+        if (!found.isEmpty()) {
+            damages.add("The registry of queues was damaged and is kept as " + moveAside(document) + ": "
+                    + String.join("; ", found));
+        }
+        return new Content(queues, options);
     }
 
-    private Map<String, Object> parse(List<String> damages) throws IOException {
+    private Map<String, Object> parse(byte[] document, List<String> damages) {
         try {
-            Map<String, Object> tree = fields(JSON.readValue(Files.readAllBytes(path), Object.class));
+            Map<String, Object> tree = fields(JSON.readValue(document, Object.class));
             if (tree.get("version") instanceof Integer version) {
                 if (version > VERSION) {
-                    throw StorageException.newer(path + " (layout " + version + ")", VERSION);
+                    throw StorageException.newer(catalog.locate(key) + " (layout " + version + ")", VERSION);
                 }
                 return tree;
             }
@@ -135,14 +129,15 @@ final class RegistryFile {
         }
     }
 
-    private Path moveAside() throws IOException {
-        Path aside;
+    private String moveAside(byte[] damaged) {
         int number = 1;
-        do {
-            aside = path.resolveSibling(path.getFileName() + "." + number + ".damaged");
+        while (catalog.read(key + "." + number + ".damaged").isPresent()) {
             number++;
-        } while (Files.exists(aside));
-        return Files.move(path, aside);
+        }
+        String aside = key + "." + number + ".damaged";
+        catalog.write(aside, damaged, Catalog.Durability.DURABLE);
+        catalog.delete(key);
+        return catalog.locate(aside);
     }
 
     /** Replaces the content; it is on disk when this returns. Where the disk fails the old content stands. */
@@ -155,12 +150,10 @@ final class RegistryFile {
         tree.put(
                 "queues",
                 content.queues().values().stream().map(RegistryFile::stored).toList());
-        try {
-            PrivateFiles.createDirectoryOf(path);
-            file.replace(JSON.writeValueAsString(tree) + "\n");
-        } catch (IOException e) {
-            throw StorageException.of("cannot write", path, e);
-        }
+        catalog.write(
+                key,
+                (JSON.writeValueAsString(tree) + "\n").getBytes(StandardCharsets.UTF_8),
+                Catalog.Durability.WITH_BACKUPS);
     }
 
     private static Map<String, Object> stored(QueueDefinition queue) {

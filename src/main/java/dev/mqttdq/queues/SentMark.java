@@ -1,61 +1,77 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.file.PrivateFiles;
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessage;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far a queue has handed out its messages of each priority, and when last, in a file of 88 bytes. What has not ended when the
+ * How far a queue has handed out its messages of each priority, and when last, in the catalog. What has not ended when the
  * queue is opened and lies before the mark may have been delivered already, unless it was held back longer, and is delivered as a
  * repetition. It is not forced to the device: a crash of the process takes nothing of it, a failure of power perhaps the last
  * seconds. Belongs to the queue's loop.
  */
-final class SentMark implements AutoCloseable {
+final class SentMark {
 
     private static final Logger log = LoggerFactory.getLogger(SentMark.class);
-    private static final Set<StandardOpenOption> WRITTEN = Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    private static final int PRIORITIES = 10;
-    private static final int BYTES = (1 + PRIORITIES) * Long.BYTES;
 
-    private final Path path;
-    private final ByteBuffer bytes = ByteBuffer.allocate(BYTES);
+    /** "mqdqsnt" and version 2. Version 1 has neither this nor {@link #legacyEnd}. */
+    private static final long MAGIC = 0x6d716471736e7402L;
+
+    private static final int PRIORITIES = 10;
+    private static final int VERSION_1_BYTES = (1 + PRIORITIES) * Long.BYTES;
+    private static final int BYTES = 2 * Long.BYTES + VERSION_1_BYTES;
+
+    private final Catalog catalog;
+    private final String key;
+
+    /** The highest offset reached under version 1. */
+    private final long legacyEnd;
+
     private final long[] found = new long[PRIORITIES];
     private final long foundMillis;
     private final long[] reached;
     private @Nullable ToIntFunction<BridgeMessage> priority;
-    private @Nullable FileChannel file;
 
-    SentMark(Path path, @Nullable ToIntFunction<BridgeMessage> priority) {
-        this.path = path;
+    SentMark(Catalog catalog, String key, @Nullable ToIntFunction<BridgeMessage> priority) {
+        this.catalog = catalog;
+        this.key = key;
         this.priority = priority;
-        ByteBuffer content = read();
+        ByteBuffer stored = ByteBuffer.wrap(read());
+        boolean current = stored.limit() == BYTES && stored.getLong() == MAGIC;
+        long storedLegacyEnd = current ? stored.getLong() : 0;
+        ByteBuffer content = stored.remaining() == VERSION_1_BYTES ? stored : ByteBuffer.allocate(VERSION_1_BYTES);
         foundMillis = content.getLong();
         content.asLongBuffer().get(found);
         reached = found.clone();
+        legacyEnd = current ? storedLegacyEnd : Arrays.stream(found).max().orElse(0);
     }
 
-    private ByteBuffer read() {
+    private byte[] read() {
         try {
-            byte[] content = Files.exists(path) ? Files.readAllBytes(path) : new byte[0];
-            return ByteBuffer.wrap(content.length == BYTES ? content : new byte[BYTES]);
-        } catch (IOException e) {
-            log.warn("cannot read {}: what is delivered again is not marked: {}", path, e.toString());
-            return ByteBuffer.allocate(BYTES);
+            return catalog.read(key).orElse(new byte[0]);
+        } catch (StorageException e) {
+            log.warn("{}; messages delivered before the restart are not marked as redeliveries", e.getMessage());
+            return new byte[0];
         }
+    }
+
+    /**
+     * The part of {@code mqtt-dq-id} after the queue's ID. Offsets repeat after a backup is restored, so the arrival time is added.
+     * A message that an earlier release may have delivered keeps the ID it had then.
+     */
+    String messageId(long offset, BridgeMessage message) {
+        return offset < legacyEnd
+                ? Long.toString(offset)
+                : offset + "-" + Long.toString(message.arrivedAtMillis(), Character.MAX_RADIX);
     }
 
     /** Messages have other priorities from now on. */
@@ -83,26 +99,14 @@ final class SentMark implements AutoCloseable {
             int its = priority(stored.message());
             reached[its] = Math.max(reached[its], stored.offset() + 1);
         }
-        bytes.clear().putLong(nowMillis).asLongBuffer().put(reached);
+        ByteBuffer bytes =
+                ByteBuffer.allocate(BYTES).putLong(MAGIC).putLong(legacyEnd).putLong(nowMillis);
+        bytes.asLongBuffer().put(reached);
         try {
-            if (file == null) {
-                file = FileChannel.open(path, WRITTEN, PrivateFiles.ofFile());
-            }
-            file.write(bytes.clear(), 0);
-        } catch (IOException e) {
+            catalog.write(key, bytes.array(), Catalog.Durability.BEST_EFFORT);
+        } catch (StorageException e) {
             // Messages are worth more than the mark.
-            log.debug("cannot write {}", path, e);
-        }
-    }
-
-    @Override
-    public void close() {
-        try {
-            if (file != null) {
-                file.close();
-            }
-        } catch (IOException e) {
-            log.debug("cannot close {}", path, e);
+            log.debug("Cannot write {}", key, e);
         }
     }
 }

@@ -4,8 +4,6 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.zip.CRC32C;
-import org.h2.mvstore.WriteBuffer;
-import org.h2.mvstore.type.BasicDataType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * @param records not copied; only the first {@code length} bytes are of this block and must not change
  * @param starts where each record begins, up to the first whose length makes no sense
  */
-record Block(
+public record Block(
         long firstOffset,
         long startPosition,
         long writtenAtMillis,
@@ -39,11 +37,11 @@ record Block(
         int length,
         int[] starts) {
 
-    static final int HEADER_BYTES = 44;
-    static final int RECORD_HEADER_BYTES = 8;
+    public static final int HEADER_BYTES = 44;
+    public static final int RECORD_HEADER_BYTES = 8;
 
     /** The first eight bytes of every block: "mqdqblk", version 1. */
-    static final long MAGIC = 0x6d716471626c6b01L;
+    public static final long MAGIC = 0x6d716471626c6b01L;
 
     private static final int VERSION_MASK = 0xff;
 
@@ -72,23 +70,23 @@ record Block(
     }
 
     /** The mark behind the last record of a commit. */
-    Block endMark() {
+    public Block endMark() {
         return new Block(endOffset(), endPosition(), writtenAtMillis, 0, new byte[0], 0);
     }
 
-    long endOffset() {
+    public long endOffset() {
         return firstOffset + count;
     }
 
-    long endPosition() {
+    public long endPosition() {
         return startPosition + length;
     }
 
-    int encodedBytes() {
+    public int encodedBytes() {
         return HEADER_BYTES + length;
     }
 
-    boolean contains(long offset) {
+    public boolean contains(long offset) {
         return offset >= firstOffset && offset < endOffset();
     }
 
@@ -97,7 +95,7 @@ record Block(
      *
      * @throws StorageException of kind CORRUPT where the lengths before it make no sense
      */
-    long position(long offset) {
+    public long position(long offset) {
         return startPosition + start(offset);
     }
 
@@ -114,7 +112,7 @@ record Block(
      *
      * @throws StorageException of kind CORRUPT where its checksum is wrong, of kind NEWER where a version to come has written it
      */
-    StoredRecord record(long offset) {
+    public StoredRecord record(long offset) {
         int start = start(offset);
         ByteBuffer all = ByteBuffer.wrap(records);
         int bodyLength = all.getInt(start);
@@ -136,7 +134,7 @@ record Block(
      * @return why one was left out that a version to come has written; null where there is none
      */
     @Nullable
-    StorageException collectIntact(long from, long to, Map<Long, StoredRecord> found) {
+    public StorageException collectIntact(long from, long to, Map<Long, StoredRecord> found) {
         StorageException newer = null;
         long end = Math.min(to, firstOffset + starts.length);
         for (long offset = Math.max(from, firstOffset); offset < end; offset++) {
@@ -151,7 +149,7 @@ record Block(
     }
 
     /** The records of this block behind those of a shorter one that begins with the same record. */
-    Block behind(Block shorter) {
+    public Block behind(Block shorter) {
         return new Block(
                 shorter.endOffset(),
                 shorter.endPosition(),
@@ -162,12 +160,12 @@ record Block(
     }
 
     /** The same with these records, of which the last may be cut off. */
-    Block with(byte[] newRecords) {
+    public Block with(byte[] newRecords) {
         return new Block(firstOffset, startPosition, writtenAtMillis, count, newRecords, length);
     }
 
     /** The first bytes of the block as it stands in a file. */
-    byte[] header() {
+    public byte[] header() {
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
         header.putLong(MAGIC)
                 .putLong(firstOffset)
@@ -184,7 +182,7 @@ record Block(
      *
      * @throws StorageException of kind CORRUPT where this is no block
      */
-    static Block read(ByteBuffer source) {
+    public static Block read(ByteBuffer source) {
         Block header = readHeader(source);
         if (header == null || source.remaining() < header.length) {
             throw corrupt("no whole block stands where one should");
@@ -195,7 +193,7 @@ record Block(
     }
 
     /** Whether these are the first eight bytes of a block of any version. */
-    static boolean isMagic(long bytes) {
+    public static boolean isMagic(long bytes) {
         return (bytes & ~VERSION_MASK) == (MAGIC & ~VERSION_MASK);
     }
 
@@ -204,7 +202,7 @@ record Block(
      *
      * @throws StorageException of kind NEWER where it is one of a version to come
      */
-    static @Nullable Block readHeader(ByteBuffer source) {
+    public static @Nullable Block readHeader(ByteBuffer source) {
         byte[] header = new byte[HEADER_BYTES];
         if (source.remaining() < HEADER_BYTES) {
             return null;
@@ -229,7 +227,7 @@ record Block(
                 : new Block(firstOffset, startPosition, writtenAtMillis, count, new byte[0], length);
     }
 
-    static int crc(byte[] bytes, int from, int length) {
+    public static int crc(byte[] bytes, int from, int length) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, from, length);
         return (int) crc.getValue();
@@ -237,36 +235,5 @@ record Block(
 
     private static StorageException corrupt(String message) {
         return new StorageException(StorageException.Kind.CORRUPT, message);
-    }
-
-    static final class Type extends BasicDataType<Block> {
-
-        private static final int OBJECT_BYTES = 80;
-
-        @Override
-        public int getMemory(Block block) {
-            return OBJECT_BYTES + block.length();
-        }
-
-        /** Blocks differ too much in size for the store to guess theirs from others. */
-        @Override
-        public boolean isMemoryEstimationAllowed() {
-            return false;
-        }
-
-        @Override
-        public void write(WriteBuffer target, Block block) {
-            target.put(block.header()).put(block.records(), 0, block.length());
-        }
-
-        @Override
-        public Block read(ByteBuffer source) {
-            return Block.read(source);
-        }
-
-        @Override
-        public Block[] createStorage(int size) {
-            return new Block[size];
-        }
     }
 }

@@ -7,10 +7,10 @@ import java.util.Arrays;
  * Collects records of consecutive offsets. Blocks built of it share its array, which only ever grows at the end, so a
  * later and longer block leaves the earlier ones intact.
  */
-final class BlockBuilder {
+public final class BlockBuilder {
 
     /** Smaller blocks waste more of the file, larger ones take more memory to read. What is larger by itself has its own. */
-    static final int FULL_BYTES = 48 * 1024;
+    public static final int FULL_BYTES = 48 * 1024;
 
     private static final int SMALLEST_ARRAY = 4 * 1024;
 
@@ -20,7 +20,7 @@ final class BlockBuilder {
     private int length;
     private int count;
 
-    BlockBuilder(long firstOffset, long startPosition) {
+    public BlockBuilder(long firstOffset, long startPosition) {
         this.firstOffset = firstOffset;
         this.startPosition = startPosition;
     }
@@ -28,7 +28,7 @@ final class BlockBuilder {
     /**
      * Goes on behind the records of a block, in the same array: of several that do so, only the last may be used.
      */
-    BlockBuilder(Block begun) {
+    public BlockBuilder(Block begun) {
         this.firstOffset = begun.firstOffset();
         this.startPosition = begun.startPosition();
         this.records = begun.records();
@@ -36,25 +36,25 @@ final class BlockBuilder {
         this.count = begun.count();
     }
 
-    int length() {
+    public int length() {
         return length;
     }
 
-    long endOffset() {
+    public long endOffset() {
         return firstOffset + count;
     }
 
-    long endPosition() {
+    public long endPosition() {
         return startPosition + length;
     }
 
     /** Whether a record of so many bytes belongs here, and not to a new block. */
-    boolean hasRoom(long bytes) {
+    public boolean hasRoom(long bytes) {
         return length == 0 || length + bytes <= FULL_BYTES;
     }
 
     /** Appends a message and tells what its record takes. */
-    int add(Append message) {
+    public int add(Append message) {
         ensureRoom(message.bound());
         ByteBuffer target = ByteBuffer.wrap(records);
         int body = length + Block.RECORD_HEADER_BYTES;
@@ -67,14 +67,14 @@ final class BlockBuilder {
     }
 
     /** Appends a record as it stands. */
-    void add(StoredRecord record) {
+    public void add(StoredRecord record) {
         ensureRoom(record.size());
         System.arraycopy(record.bytes(), record.from() - Block.RECORD_HEADER_BYTES, records, length, record.size());
         length += record.size();
         count++;
     }
 
-    Block build(long writtenAtMillis) {
+    public Block build(long writtenAtMillis) {
         return new Block(firstOffset, startPosition, writtenAtMillis, count, records, length);
     }
 

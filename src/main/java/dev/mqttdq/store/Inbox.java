@@ -29,6 +29,12 @@ final class Inbox {
         return !closed;
     }
 
+    /** Adds the completion of a write. Accepted after closing too, because the final writes need it. */
+    synchronized void complete(Runnable completion) {
+        requests.add(completion);
+        wake();
+    }
+
     /** Adds a request that need not be done before there are others, or the partition looks again by itself. */
     synchronized void offerWithoutHaste(Runnable request) {
         if (!closed) {
@@ -41,7 +47,7 @@ final class Inbox {
 
     /** Takes what there is; waits for something, the closing or the end of the time, and sometimes less long. */
     synchronized List<Runnable> take(long nanos) {
-        if (requests.isEmpty() && !closed) {
+        if (requests.isEmpty()) {
             try {
                 TimeUnit.NANOSECONDS.timedWait(this, nanos);
             } catch (InterruptedException e) {
@@ -54,9 +60,10 @@ final class Inbox {
         return taken;
     }
 
-    synchronized void close() {
+    /** Adds a last request and refuses later ones. */
+    synchronized void close(Runnable last) {
+        offer(last);
         closed = true;
-        wake();
     }
 
     /**
@@ -65,7 +72,7 @@ final class Inbox {
      * @param goOn run once, when somebody asks
      */
     synchronized boolean rest(Runnable goOn) {
-        if (closed || !requests.isEmpty()) {
+        if (!requests.isEmpty()) {
             return false;
         }
         resting = goOn;
@@ -80,10 +87,5 @@ final class Inbox {
         } else {
             goOn.run();
         }
-    }
-
-    /** Whether nothing will come any more. */
-    synchronized boolean isDone() {
-        return closed && requests.isEmpty();
     }
 }

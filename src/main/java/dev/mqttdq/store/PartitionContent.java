@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The messages of an open partition: which have ended, which are handed out, which is next, and what replaces what. Reads
- * them, and repairs the files where they are damaged. Not thread-safe; owned by the partition's thread.
+ * The messages of an open partition: which have ended, which are handed out, which is next, and what replaces what.
+ * Not thread-safe; owned by the partition's thread.
  */
 final class PartitionContent {
 
@@ -28,9 +28,9 @@ final class PartitionContent {
     private static final int MOST_PASSED = 10_000;
 
     private final PartitionId id;
-    private final PartitionRecovery recovery;
+
     private final SettledOffsets settled;
-    private final Segments segments;
+    private final PartitionLog log;
     private final PendingSettlements unrecorded = new PendingSettlements();
     private final HandedOutMessages handOut;
     private final LimitKeeper limits;
@@ -46,16 +46,10 @@ final class PartitionContent {
     private long oldestOffset;
     private long oldestArrivalMillis;
 
-    PartitionContent(
-            Context context,
-            PartitionSettings settings,
-            PartitionRecovery recovery,
-            SettledOffsets settled,
-            Segments segments) {
+    PartitionContent(Context context, PartitionSettings settings, PartitionLog log) {
         this.id = context.id();
-        this.recovery = recovery;
-        this.settled = settled;
-        this.segments = segments;
+        this.log = log;
+        this.settled = log.settled();
         this.handOut = new HandedOutMessages(settled);
         this.settings = settings;
         this.clock = context.clock();
@@ -81,7 +75,7 @@ final class PartitionContent {
         keys = keyed ? new KeyIndex() : null;
         handOut.startOver();
         if (keyed || settings.priority() != null) {
-            read(settled.low(), segments.endOffset(), record -> {
+            read(settled.low(), log.endOffset(), record -> {
                 StoredMessage message = decode(record);
                 if (message != null) {
                     index(message.message(), message.key(), record.offset(), record.size());
@@ -127,7 +121,7 @@ final class PartitionContent {
     }
 
     Totals left() {
-        return segments.totals();
+        return log.totals();
     }
 
     int handedOut() {
@@ -148,7 +142,7 @@ final class PartitionContent {
         StoredRecord record = null;
         while (record == null) {
             long offset = handOut.oldest();
-            if (offset >= segments.endOffset()) {
+            if (offset >= log.endOffset()) {
                 return null;
             }
             record = record(offset);
@@ -168,8 +162,8 @@ final class PartitionContent {
         long bytes = 0;
         int passed = 0;
         while (batch.size() < maxMessages && !passing) {
-            long place = handOut.due(segments.endOffset());
-            if (HandedOutMessages.offset(place) >= segments.endOffset()) {
+            long place = handOut.due(log.endOffset());
+            if (HandedOutMessages.offset(place) >= log.endOffset()) {
                 return;
             }
             StoredRecord due = record(HandedOutMessages.offset(place));
@@ -250,7 +244,7 @@ final class PartitionContent {
         List<StoredMessage> found = new ArrayList<>();
         long bytes = 0;
         long offset = settled.next(from);
-        while (offset < segments.endOffset() && found.size() < maxMessages && bytes < maxBytes) {
+        while (offset < log.endOffset() && found.size() < maxMessages && bytes < maxBytes) {
             StoredRecord record = record(offset);
             StoredMessage message = record == null ? null : decode(record);
             if (message != null) {
@@ -267,7 +261,7 @@ final class PartitionContent {
     int delete(List<Long> offsets) {
         int deleted = 0;
         for (long offset : offsets) {
-            boolean waits = offset < segments.endOffset() && !settled.contains(offset) && handOut.get(offset) == null;
+            boolean waits = offset < log.endOffset() && !settled.contains(offset) && handOut.get(offset) == null;
             StoredRecord record = waits ? record(offset) : null;
             if (record != null) {
                 drop(record, DropReason.DELETED);
@@ -323,7 +317,7 @@ final class PartitionContent {
     /** Finds out since when the oldest message waits. */
     void lookAtOldest() {
         long oldest = settled.low();
-        if (oldest >= segments.endOffset()) {
+        if (oldest >= log.endOffset()) {
             oldestArrivalMillis = 0;
         } else if (oldest != oldestOffset || oldestArrivalMillis == 0) {
             HandedOutMessages.Held known = handOut.get(oldest);
@@ -342,33 +336,13 @@ final class PartitionContent {
         return oldestArrivalMillis;
     }
 
-    /** One record that has not ended; null where it turns out to be lost, or in need of a repair, which is done then. */
+    /** An unsettled record; null if it was lost, or if the log repaired itself and must be read again. */
     private @Nullable StoredRecord record(long offset) {
-        try {
-            Block block = segments.blockFrom(offset);
-            if (block != null && block.contains(offset)) {
-                return block.record(offset);
-            }
-            lose(offset, block == null ? segments.segmentEnd(offset) : block.firstOffset());
-        } catch (StorageException e) {
-            if (e.kind() != Kind.CORRUPT) {
-                throw e;
-            }
-            repair(offset);
+        PartitionLog.Read read = log.read(offset);
+        if (read instanceof PartitionLog.Lost lost && lost.from() < lost.to()) {
+            lose(lost.from(), lost.to());
         }
-        return null;
-    }
-
-    /** What the salvage could not find is noted as lost when it is asked for. */
-    private void repair(long offset) {
-        segments.abandonTail();
-        Segment damaged = segments.segment(offset);
-        long end = segments.segmentEnd(offset);
-        Segment salvaged = recovery.repair(damaged.file(), damaged.firstOffset(), end);
-        segments.replace(damaged, salvaged);
-        if (salvaged == null) {
-            lose(damaged.firstOffset(), end);
-        }
+        return read instanceof PartitionLog.Intact intact ? intact.record() : null;
     }
 
     private @Nullable StoredMessage decode(StoredRecord record) {
@@ -385,18 +359,17 @@ final class PartitionContent {
     }
 
     private void lose(long from, long to) {
-        long lost = settled.add(from, to);
+        long lost = log.lose(from, to);
         int gone = handOut.end(from, to);
         limits.ended(from, to);
-        segments.recount(from);
-        recovery.lose(lost);
+
         unrecorded.add(Settlement.dropped(DropReason.CORRUPT), gone, lost - gone);
     }
 
     private void end(long offset, int bytes) {
-        settled.add(offset, offset + 1);
+
         limits.ended(offset, offset + 1);
-        segments.settle(offset, bytes);
+        log.settle(offset, bytes);
         if (keys != null) {
             keys.forget(settled, left().messages());
         }

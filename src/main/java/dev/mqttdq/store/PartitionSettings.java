@@ -26,6 +26,9 @@ public record PartitionSettings(
 
     private static final long QUEUE_SEGMENT_BYTES = 16L * 1024 * 1024;
 
+    /** For a removed bridge, whose limits are unknown. */
+    public static final PartitionSettings UNLIMITED = new PartitionSettings(64 << 20, Long.MAX_VALUE, true);
+
     public enum Use {
         /** The messages of a bridge: taken and settled nearly in order. */
         BRIDGE,

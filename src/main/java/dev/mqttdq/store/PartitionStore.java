@@ -1,232 +1,122 @@
 package dev.mqttdq.store;
 
-import dev.mqttdq.store.CompactionPlan.Fill;
-import dev.mqttdq.store.PartitionSettings.Use;
-import dev.mqttdq.store.StorageException.Kind;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What is known of a partition's messages: which are stored, handed out and ended. Blocks on the disk and throws for it;
- * memory follows the disk: nothing changes here where a write has failed. Not thread-safe; owned by the partition's thread.
- */
+/** Writes an open partition to its log, and updates content and counters once a write is durable. Owned by the partition's thread. */
 final class PartitionStore {
 
-    private static final long SMALLEST_SEGMENT_BYTES = 128 * 1024;
-    /** A segment is at most this part of a partition, so that its disk use follows its backlog closely. */
-    private static final int LEAST_SEGMENTS = 8;
-    /** A file that is being written is deleted when it is consumed and larger than this, or half a segment. */
-    private static final long KEPT_TAIL_BYTES = 1024 * 1024;
-    /** So much is rewritten at once, while appends wait. */
-    private static final long COMPACTED_BYTES = 8L * 1024 * 1024;
+    private static final Duration CHECKPOINT_DELAY = Duration.ofMillis(50);
 
-    private static final Duration RECORD_DELAY = Duration.ofMillis(50);
-    /** For where nothing has ended and the partition has only grown. */
-    private static final Duration RECORD_END_DELAY = Duration.ofSeconds(1);
+    /** Applies if the partition has only grown. */
+    private static final Duration GROWTH_CHECKPOINT_DELAY = Duration.ofSeconds(1);
 
-    private static final int RECORD_BYTES_PER_DELAY = 64 * 1024;
+    private static final int CHECKPOINT_BYTES_PER_DELAY = 64 * 1024;
 
-    private final PartitionQueues.Context context;
-    private final PartitionDirectory directory;
-    private final DirectoryLock lock;
-    private final PartitionRecovery recovery;
-    private final SettledStore settledStore;
-    private final SettledOffsets settled;
-    private final Segments segments;
+    private final PartitionLog log;
+    private final QueueCounters counters;
     private final PartitionContent content;
     private final PendingSettlements unrecorded;
-    private long recordedEnd;
-    private boolean compactionDue;
     private PartitionSettings settings;
 
-    /**
-     * Opens the directory.
-     *
-     * @param countFound whether to count as enqueued what is found there
-     * @throws StorageException of kind LOCKED, NEWER, FULL or IO; damaged files do not make it fail
-     */
-    PartitionStore(PartitionQueues.Context context, PartitionSettings settings, boolean countFound) {
-        this.context = context;
-        this.directory = context.directory();
+    private PartitionStore(
+            PartitionQueues.Context context, PartitionLog log, PartitionSettings settings, boolean countFound) {
+        this.log = log;
         this.settings = settings;
-        this.recovery = new PartitionRecovery(directory, context.clock());
-        this.settledStore = new SettledStore(directory);
-        directory.mark().claim(any -> true);
-        this.lock = DirectoryLock.acquire(directory.path(), context.inUse());
+        counters = context.counters();
+        content = new PartitionContent(context, settings, log);
+        unrecorded = content.unrecorded();
+        long found = log.totals().messages() + log.lostRecords();
+        unrecorded.add(Settlement.dropped(DropReason.CORRUPT), 0, log.lostRecords());
+        content.index();
+        if (countFound) {
+            counters.enqueued(found);
+        }
+    }
+
+    /** @param countFound whether the stored messages count as enqueued */
+    static PartitionStore open(
+            PartitionQueues.Context context, PartitionLog log, PartitionSettings settings, boolean countFound) {
         try {
-            SettledStore.State state = recovery.settled(settledStore);
-            this.recordedEnd = state.endOffset();
-            this.settled = state.settled();
-            this.segments = recovery.segments(recordedEnd);
-            this.content = new PartitionContent(context, settings, recovery, settled, segments);
-            this.unrecorded = content.unrecorded();
-            this.compactionDue = isCompacted();
-            long found = segments.totals().messages() + recovery.lost();
-            unrecorded.add(Settlement.dropped(DropReason.CORRUPT), 0, recovery.lost());
-            content.index();
-            if (countFound) {
-                context.counters().enqueued(found);
-            }
-        } catch (StorageException e) {
-            lock.close();
-            throw e.kind() == Kind.NEWER ? StorageException.of("cannot open", directory.path(), e) : e;
+            return new PartitionStore(context, log, settings, countFound);
         } catch (RuntimeException | OutOfMemoryError e) {
-            lock.close();
+            try {
+                log.close();
+            } catch (StorageException closing) {
+                e.addSuppressed(closing);
+            }
             throw e;
         }
     }
 
-    void reconfigure(PartitionSettings newSettings) {
-        settings = newSettings;
-        content.reconfigure(newSettings);
-        compactionDue = isCompacted();
-    }
-
-    private boolean isCompacted() {
-        return settings.use() != Use.BRIDGE;
+    void reconfigure(PartitionSettings next) {
+        settings = next;
+        content.reconfigure(next);
+        log.reconfigure(next);
     }
 
     PartitionContent content() {
         return content;
     }
 
-    /** The most a group may take, so that a file stays near its size. */
-    long groupBytes() {
-        return segmentBytes() / 4;
+    PartitionLog log() {
+        return log;
     }
 
-    private long segmentBytes() {
-        return Math.max(
-                SMALLEST_SEGMENT_BYTES, Math.min(settings.segmentBytes(), settings.maxTotalBytes() / LEAST_SEGMENTS));
+    CompletableFuture<Void> append(List<Append> batch) {
+        long first = log.endOffset();
+        return log.append(batch).thenAccept(sizes -> {
+            counters.enqueued(batch.size());
+            content.stored(batch, first, sizes);
+        });
     }
 
-    private long keptTailBytes() {
-        return Math.min(KEPT_TAIL_BYTES, segmentBytes() / 2);
-    }
-
-    /** Stores messages as one group, all or none. */
-    void append(List<Append> messages) {
-        long first = segments.endOffset();
-        int[] sizes = segments.append(messages, context.clock().millis(), segmentBytes(), settings.syncAlways());
-        context.counters().enqueued(messages.size());
-        content.stored(messages, first, sizes);
-    }
-
-    /**
-     * Drops the oldest messages that are not handed out, one by one, until the partition is within its limit; the newest
-     * stays.
-     *
-     * @return how many
-     */
+    /** Drops the oldest queued messages, but never the newest, until the partition is within its limit; returns their number. */
     int dropOverflow() {
-        long newest = segments.endOffset() - 1;
+        long newest = log.endOffset() - 1;
         return content.dropOldest(
                 DropReason.OVERFLOW, Integer.MAX_VALUE, oldest -> isOverflowing() && oldest.offset() < newest);
     }
 
     boolean isOverflowing() {
-        return segments.totals().diskShare() > settings.maxTotalBytes();
+        return log.totals().diskShare() > settings.maxTotalBytes();
     }
 
-    private boolean hasUnrecorded() {
-        return !unrecorded.isEmpty() || recordedEnd < segments.endOffset();
+    boolean needsCheckpoint() {
+        return !unrecorded.isEmpty() || log.hasGrown();
     }
 
-    /** Records what has ended, counts it and deletes the files of which nothing is left. */
-    void record() {
-        record(settings.syncAlways());
+    CompletableFuture<Void> checkpoint() {
+        // Settlements that arrive during the write belong to the next checkpoint.
+        PendingSettlements covered = unrecorded.copy();
+        return log.checkpoint().thenRun(() -> unrecorded.recorded(covered, counters));
     }
 
-    private void record(boolean sync) {
-        try {
-            settledStore.write(settled, segments.endOffset(), sync);
-        } catch (StorageException e) {
-            // On a full disk this makes room for the record.
-            segments.deleteFirstConsumed();
-            throw e;
-        }
-        recordedEnd = segments.endOffset();
-        unrecorded.recorded(context.counters());
-        segments.deleteConsumed(keptTailBytes());
-        compactionDue = isCompacted();
-    }
-
-    /**
-     * How long {@link #record} may wait, so that it never takes more than a small part of the time; not at all where a file is to
-     * be deleted, and for ever where there is nothing to do.
-     */
-    long recordDelayNanos() {
-        if (segments.hasConsumed(keptTailBytes())) {
+    /** Larger checkpoints are written less often, which bounds their share of the I/O. */
+    long checkpointDelayNanos() {
+        if (log.isCheckpointUrgent()) {
             return 0;
         }
-        if (!hasUnrecorded()) {
+        if (!needsCheckpoint()) {
             return Long.MAX_VALUE;
         }
-        Duration delay = unrecorded.isEmpty() ? RECORD_END_DELAY : RECORD_DELAY;
-        return delay.multipliedBy(1 + settled.encodedBytes() / RECORD_BYTES_PER_DELAY)
-                .toNanos();
-    }
-
-    boolean isCompactionDue() {
-        return compactionDue;
-    }
-
-    /** Rewrites some of what is left of segments of which little is left. */
-    void compact() {
-        segments.sealSparseTail(segmentBytes() / 4);
-        Fill sparse = CompactionPlan.choose(segments.fills(), Math.min(COMPACTED_BYTES, directory.room(true)));
-        if (sparse == null) {
-            compactionDue = false;
-        } else {
-            rewrite(sparse);
-        }
-    }
-
-    private void rewrite(Fill sparse) {
-        long from = sparse.from();
-        long to = sparse.to();
-        directory.requireRoom(sparse.rewrittenFileBytes(), true);
-        Path file = directory.rewriting(from, to);
-        try (SegmentWriter target = new SegmentWriter(
-                file, directory.medium(), from, context.clock().millis())) {
-            content.read(from, to, target::add);
-            Segment rewritten = target.finish();
-            // What the new file lacks must never be missed.
-            record(true);
-            if (rewritten != null) {
-                segments.replace(from, to, rewritten);
-            }
-        }
+        Duration delay = unrecorded.isEmpty() ? GROWTH_CHECKPOINT_DELAY : CHECKPOINT_DELAY;
+        return delay.toNanos() * (1 + log.settled().encodedBytes() / CHECKPOINT_BYTES_PER_DELAY);
     }
 
     PartitionSnapshot snapshot(@Nullable String failure) {
-        Totals left = segments.totals();
+        Totals left = log.totals();
         return new PartitionSnapshot(
                 left.messages() - content.handedOut() + unrecorded.buffered(),
                 content.handedOut() + unrecorded.handedOut(),
                 left.messages(),
                 content.handedOut(),
-                segments.fileBytes() + settledStore.fileBytes() + recovery.asideBytes(),
+                log.storedBytes(),
                 left.bytes(),
                 content.oldestArrivalMillis(),
-                failure == null ? recovery.problem() : failure,
+                failure == null ? log.problem() : failure,
                 failure != null);
-    }
-
-    void close() {
-        try {
-            if (hasUnrecorded()) {
-                record();
-            }
-        } finally {
-            try {
-                segments.close();
-            } finally {
-                settledStore.close();
-                lock.close();
-            }
-        }
     }
 }

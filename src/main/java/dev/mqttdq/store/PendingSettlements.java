@@ -29,11 +29,22 @@ final class PendingSettlements {
         return handedOut;
     }
 
-    /** They are recorded now: counts and forgets them. */
-    void recorded(QueueCounters counters) {
-        ended.forEach(counters::settled);
-        ended.clear();
-        buffered = 0;
-        handedOut = 0;
+    PendingSettlements copy() {
+        PendingSettlements copy = new PendingSettlements();
+        copy.ended.putAll(ended);
+        copy.buffered = buffered;
+        copy.handedOut = handedOut;
+        return copy;
+    }
+
+    /** Counts and removes the settlements that a checkpoint made durable. */
+    void recorded(PendingSettlements covered, QueueCounters counters) {
+        covered.ended.forEach((settlement, count) -> {
+            counters.settled(settlement, count);
+            ended.merge(settlement, -count, Long::sum);
+            ended.remove(settlement, 0L);
+        });
+        buffered -= covered.buffered;
+        handedOut -= covered.handedOut;
     }
 }

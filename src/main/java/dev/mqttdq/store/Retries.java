@@ -3,7 +3,10 @@ package dev.mqttdq.store;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.store.StorageException.Kind;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,28 +21,61 @@ final class Retries {
     private final BackOff backOff = BackOff.ofDisk();
     private @Nullable StorageException failure;
     private long retryAt;
+    private boolean inFlight;
 
     Retries(PartitionId id, LongSupplier nanoTime) {
         this.id = id;
         this.nanoTime = nanoTime;
     }
 
-    /** Does it, unless its back-off stands against that. */
+    /** Runs an action unless it is backing off. */
     void attempt(Runnable action) {
         if (waitNanos(0) > 0) {
             return;
         }
         try {
             action.run();
-            if (failure != null) {
-                failure = null;
-                backOff.reset();
-                LOG.info("partition {} works again", id);
-            }
-        } catch (StorageException e) {
-            failed(e);
+            completed(null);
         } catch (RuntimeException | OutOfMemoryError e) {
-            failed(new StorageException(Kind.IO, e.toString(), e));
+            completed(e);
+        }
+    }
+
+    /** Starts a write unless it is backing off or the previous one is in flight. It must complete on the owner thread. */
+    void start(Supplier<CompletableFuture<Void>> write) {
+        if (waitNanos(0) > 0) {
+            return;
+        }
+        inFlight = true;
+        try {
+            write.get()
+                    .whenComplete((done, thrown) ->
+                            completed(thrown instanceof CompletionException ? thrown.getCause() : thrown));
+        } catch (RuntimeException | OutOfMemoryError e) {
+            completed(e);
+        }
+    }
+
+    boolean isInFlight() {
+        return inFlight;
+    }
+
+    /** Allows an immediate attempt. */
+    void reset() {
+        failure = null;
+        backOff.reset();
+    }
+
+    private void completed(@Nullable Throwable thrown) {
+        inFlight = false;
+        if (thrown != null) {
+            failed(
+                    thrown instanceof StorageException known
+                            ? known
+                            : new StorageException(Kind.IO, thrown.toString(), thrown));
+        } else if (failure != null) {
+            reset();
+            LOG.info("Partition {} has recovered", id);
         }
     }
 
@@ -49,7 +85,7 @@ final class Retries {
             // What a file system says needs no stack trace.
             LOG.atError()
                     .setCause(cause == null || cause instanceof IOException ? null : reason)
-                    .log("partition {}: {}; trying again", id, reason.getMessage());
+                    .log("Partition {}: {}; retrying", id, reason.getMessage());
         }
         failure = reason;
         retryAt = nanoTime.getAsLong() + backOff.next().toNanos();
@@ -67,6 +103,9 @@ final class Retries {
      * @param due how long where nothing has failed
      */
     long waitNanos(long due) {
+        if (inFlight) {
+            return Long.MAX_VALUE;
+        }
         return failure == null ? due : Math.max(0, retryAt - nanoTime.getAsLong());
     }
 }

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  *  4  number of ranges, each: first offset (8), offset behind the last (8)
  * </pre>
  */
-final class SettledOffsets {
+public final class SettledOffsets {
 
     private static final byte VERSION = 1;
     private static final int HEADER_BYTES = 13;
@@ -25,12 +25,12 @@ final class SettledOffsets {
     /** First offset to the offset behind the last; apart from each other and above {@link #low}. */
     private final TreeMap<Long, Long> ranges = new TreeMap<>();
 
-    SettledOffsets(long low) {
+    public SettledOffsets(long low) {
         this.low = low;
     }
 
     /** The lowest offset that has not ended. */
-    long low() {
+    public long low() {
         return low;
     }
 
@@ -39,7 +39,7 @@ final class SettledOffsets {
     }
 
     /** The lowest offset that has not ended, from this one on. */
-    long next(long offset) {
+    public long next(long offset) {
         if (offset < low) {
             return low;
         }
@@ -48,13 +48,13 @@ final class SettledOffsets {
     }
 
     /** The lowest offset above this one that has ended; {@link Long#MAX_VALUE} where there is none. */
-    long nextSettled(long offset) {
+    public long nextSettled(long offset) {
         Long range = ranges.higherKey(offset);
         return range == null ? Long.MAX_VALUE : range;
     }
 
     /** How many of {@code [from, to)} have ended. */
-    long count(long from, long to) {
+    public long count(long from, long to) {
         long count = 0;
         for (long offset = from; offset < to; ) {
             long open = next(offset);
@@ -65,7 +65,7 @@ final class SettledOffsets {
     }
 
     /** Adds {@code [from, to)} and tells how many of them had not ended before. */
-    long add(long from, long to) {
+    public long add(long from, long to) {
         long first = Math.max(from, low);
         if (first >= to) {
             return 0;
@@ -101,7 +101,7 @@ final class SettledOffsets {
         return HEADER_BYTES + ranges.size() * RANGE_BYTES;
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         ByteBuffer target = ByteBuffer.allocate(encodedBytes());
         target.put(VERSION).putLong(low).putInt(ranges.size());
         ranges.forEach((start, end) -> target.putLong(start).putLong(end));
@@ -109,7 +109,7 @@ final class SettledOffsets {
     }
 
     /** @throws StorageException of kind CORRUPT where the bytes make no sense, of kind NEWER where they are of a version to come */
-    static SettledOffsets decode(byte[] encoded) {
+    public static SettledOffsets decode(byte[] encoded) {
         ByteBuffer source = ByteBuffer.wrap(encoded);
         try {
             byte version = source.get();

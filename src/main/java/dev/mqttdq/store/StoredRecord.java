@@ -9,10 +9,10 @@ import java.nio.ByteBuffer;
  * @param from where the record's body begins
  * @param length of the body
  */
-record StoredRecord(long offset, byte[] bytes, int from, int length) {
+public record StoredRecord(long offset, byte[] bytes, int from, int length) {
 
     /** What the record takes in its block. */
-    int size() {
+    public int size() {
         return Block.RECORD_HEADER_BYTES + length;
     }
 

@@ -9,11 +9,11 @@ package dev.mqttdq.store;
  * @param diskShare bytes of the files but for the shares of what has ended
  * @param inUse segments of which something is left
  */
-record Totals(long messages, long bytes, long fileBytes, long diskShare, int inUse) {
+public record Totals(long messages, long bytes, long fileBytes, long diskShare, int inUse) {
 
-    static final Totals NONE = new Totals(0, 0, 0, 0, 0);
+    public static final Totals NONE = new Totals(0, 0, 0, 0, 0);
 
-    Totals plus(Totals more) {
+    public Totals plus(Totals more) {
         return new Totals(
                 messages + more.messages,
                 bytes + more.bytes,
@@ -22,7 +22,7 @@ record Totals(long messages, long bytes, long fileBytes, long diskShare, int inU
                 inUse + more.inUse);
     }
 
-    Totals minus(Totals less) {
+    public Totals minus(Totals less) {
         return plus(new Totals(-less.messages, -less.bytes, -less.fileBytes, -less.diskShare, -less.inUse));
     }
 }

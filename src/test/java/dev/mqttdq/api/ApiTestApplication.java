@@ -8,11 +8,15 @@ import dev.mqttdq.config.Secret;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.queues.listener.QueueListener;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.disk.DiskCatalog;
 import dev.mqttdq.testkit.OneInstance;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.LongSupplier;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
@@ -32,6 +36,11 @@ import org.springframework.context.annotation.Import;
 class ApiTestApplication {
 
     static final String PEERS_SECRET = "only among us";
+
+    @Bean
+    Catalog catalog() {
+        return new DiskCatalog(Path.of("target", "api-tests", UUID.randomUUID().toString()));
+    }
 
     @Bean
     FakeBridges fakeBridges() {

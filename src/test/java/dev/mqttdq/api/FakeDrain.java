@@ -5,7 +5,7 @@ import dev.mqttdq.lifecycle.DrainReport;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.ScaleDown;
-import java.nio.file.Path;
+import dev.mqttdq.store.LogId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,8 +14,8 @@ import java.util.List;
 final class FakeDrain extends ScaleDown implements Membership {
 
     private static final Remains BRIDGE =
-            new Remains("to-cloud", Path.of("/data/queues/to-cloud"), 7, true, "remote not connected: refused");
-    private static final Remains QUEUE = new Remains("orders", Path.of("/data/message_queues/1"), 0, true, null);
+            new Remains("to-cloud", new LogId("/data/queues/to-cloud"), 7, true, "remote not connected: refused");
+    private static final Remains QUEUE = new Remains("orders", new LogId("/data/message_queues/1"), 0, true, null);
 
     private final List<Duration> calls = new ArrayList<>();
     private boolean leaving;

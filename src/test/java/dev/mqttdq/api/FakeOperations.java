@@ -2,18 +2,18 @@ package dev.mqttdq.api;
 
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.BridgeSnapshot;
-import dev.mqttdq.bridge.OrphanQueue;
 import dev.mqttdq.bridge.TestMessage;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.AppendListener;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.OrphanQueue;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.testkit.MemoryQueue;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 /** Knows the bridges that a test made up; writes down what it is asked to do. */
 final class FakeOperations implements BridgeOperations, KeptMessages {
 
-    static final OrphanQueue ORPHAN = new OrphanQueue("old", Path.of("/data/emqx_bridge_mqtt_dq/old"), 4_096);
+    static final OrphanQueue ORPHAN = new OrphanQueue("old", new LogId("/data/emqx_bridge_mqtt_dq/old"), 4_096);
 
     private final FakeBridges bridges;
     private final List<String> calls = new ArrayList<>();
@@ -111,7 +111,7 @@ final class FakeOperations implements BridgeOperations, KeptMessages {
             throw new StorageException(StorageException.Kind.CLOSED, "the bridge does not run: null");
         }
         MemoryQueue present = dead;
-        return new DeadLetters(Path.of("."), 1, (directory, settings) -> CompletableFuture.completedFuture(present));
+        return new DeadLetters(true, 1, settings -> CompletableFuture.completedFuture(present));
     }
 
     @Override

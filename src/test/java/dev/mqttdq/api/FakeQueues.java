@@ -15,6 +15,7 @@ import dev.mqttdq.queues.QueueStats;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
+import dev.mqttdq.store.disk.DiskCatalog;
 import dev.mqttdq.testkit.MemoryQueue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -65,7 +66,7 @@ public final class FakeQueues implements MessageQueues, KeptMessages, AutoClosea
                 defaults.fromProperty(),
                 defaults.usernameProperty(),
                 Stream.of(declared).collect(Collectors.toMap(MessageQueueSettings::name, queue -> queue)));
-        return QueueRegistry.open(directory.resolve(String.valueOf(generation++)), settings);
+        return QueueRegistry.open(new DiskCatalog(directory.resolve(String.valueOf(generation++))), settings);
     }
 
     /** What waits in every queue. */
@@ -106,7 +107,7 @@ public final class FakeQueues implements MessageQueues, KeptMessages, AutoClosea
     /** There are none. */
     @Override
     public DeadLetters deadLetters() {
-        return new DeadLetters(directory.resolve("none"), 0, (place, how) -> {
+        return new DeadLetters(false, 0, how -> {
             throw new UnsupportedOperationException("nothing is given up");
         });
     }

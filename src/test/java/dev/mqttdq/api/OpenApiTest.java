@@ -9,15 +9,15 @@ import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
 import dev.mqttdq.bridge.BridgeSnapshot.Local;
-import dev.mqttdq.bridge.OrphanQueue;
 import dev.mqttdq.cluster.QueueNode;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.OrphanQueue;
 import java.io.IOException;
 import java.net.http.HttpResponse;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -280,7 +280,7 @@ class OpenApiTest {
                 continue;
             }
             bridges.are(healthy("test").build());
-            operations.startAnew(new OrphanQueue("test", Path.of("/data/test"), 1));
+            operations.startAnew(new OrphanQueue("test", new LogId("/data/test"), 1));
             operations.refused(
                     new BridgeMessage("a", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
                     "hung_up 3 0 x");

@@ -1,6 +1,7 @@
 package dev.mqttdq.api;
 
 import dev.mqttdq.lifecycle.History;
+import dev.mqttdq.store.disk.DiskCatalog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ final class Yesterday {
                             .flatMap(name -> IntStream.range(0, MINUTES)
                                     .mapToObj(minute -> line(name, last - MINUTES + 1 + minute, minute)))
                             .toList());
-            return new History(now, directory, InstantSource.system());
+            return new History(now, new DiskCatalog(directory), ".", InstantSource.system());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

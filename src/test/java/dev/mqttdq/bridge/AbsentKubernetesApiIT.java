@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.Reload;
-import dev.mqttdq.store.DirectoryMark;
+import dev.mqttdq.store.disk.DirectoryMarker;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.TcpProxy;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
@@ -96,7 +96,8 @@ class AbsentKubernetesApiIT {
 
     /** The mark of a bridge's directory, which goes with the queue. */
     private static Path queue(Path directory) throws IOException {
-        new DirectoryMark(Files.createDirectories(directory), "bridge " + directory.getFileName()).claim(file -> true);
+        new DirectoryMarker(Files.createDirectories(directory), "bridge " + directory.getFileName())
+                .claim(file -> true);
         return directory.resolve("mqttdq.mark");
     }
 }

@@ -15,12 +15,21 @@ import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.store.AppendListener;
+import dev.mqttdq.store.BridgeLogs;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.OrphanQueue;
+import dev.mqttdq.store.Ownership;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.disk.BridgeDirectories;
+import dev.mqttdq.store.disk.DiskCatalog;
+import dev.mqttdq.store.disk.DiskEngine;
+import dev.mqttdq.store.disk.DiskLogStore;
 import dev.mqttdq.testkit.ConfigurationInFile;
 import dev.mqttdq.testkit.Ports;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -60,7 +69,10 @@ class BridgeManagerTest {
     Path directory;
 
     private final Set<String> broken = ConcurrentHashMap.newKeySet();
-    private final PartitionQueues queues = new PartitionQueues(InstantSource.system(), System::nanoTime);
+    private volatile boolean owned = true;
+    private Runnable ownershipChanged = () -> {};
+    private final PartitionQueues queues =
+            new PartitionQueues(new DiskLogStore(InstantSource.system()), InstantSource.system(), System::nanoTime);
     private final AnnotationConfigApplicationContext context =
             new AnnotationConfigApplicationContext(WithIntegration.class);
     private final Network network = new Network();
@@ -105,6 +117,26 @@ class BridgeManagerTest {
         broken.clear();
         awaitRunning("b");
         assertThat(problem("b")).isNotPresent();
+    }
+
+    @Test
+    void aBridgeOwnedByAnotherInstanceStopsAndIsNeverPurgedHere() {
+        storeMessages(3, queueOf("a"));
+        manager(bridge("a"));
+        manager.start();
+        awaitRunning("a");
+
+        owned = false;
+        ownershipChanged.run();
+        await().until(() -> !isRunning("a"));
+        reconfigure(bridge("a", "enable = false"));
+        reconfigure(bridge("a"));
+        assertThat(isRunning("a")).isFalse();
+
+        owned = true;
+        ownershipChanged.run();
+        awaitRunning("a");
+        assertThat(queued("a")).isEqualTo(3);
     }
 
     @Test
@@ -242,7 +274,7 @@ class BridgeManagerTest {
         awaitRunning("a", "z");
         reconfigure(bridge("z"));
         Path mark = queueOf("a").resolve("mqttdq.mark");
-        String newer = Files.readString(mark).replaceAll("^mqtt-dq 1 \\S+ (.*) .*\n", "mqtt-dq 2 7.8.9 $1 ");
+        String newer = Files.readString(mark).replaceAll("^mqtt-dq 1 \\S+ (.*) .*\n", "mqtt-dq 4 7.8.9 $1 ");
         CRC32C checksum = new CRC32C();
         checksum.update(newer.getBytes(StandardCharsets.UTF_8));
         Files.writeString(mark, newer + "%08x\n".formatted(checksum.getValue()));
@@ -410,8 +442,8 @@ class BridgeManagerTest {
                     }
                     return queues.begin(path, id, settings, counters, false).thenApply(this::watched);
                 },
-                new BridgeDirectories(directory.resolve("data")),
-                new LocalSessionNotes(directory.resolve("data/local-sessions.properties")),
+                engine(),
+                new LocalSessionNotes(new DiskCatalog(directory), "data/local-sessions.properties"),
                 new Flows(context.getBean(IntegrationFlowContext.class)),
                 new SimpleMeterRegistry(),
                 configurations::isComplete,
@@ -421,13 +453,33 @@ class BridgeManagerTest {
         manager = new BridgeManager(configurations, parts, new Times(RETRY, stopLimit));
     }
 
+    /** The disk engine, with an ownership that the test controls. */
+    private Engine engine() {
+        Engine disk = new DiskEngine(configurations.current(), InstantSource.system());
+        Ownership ownership = new Ownership() {
+            @Override
+            public boolean isLocal(LogId unit) {
+                return owned;
+            }
+
+            @Override
+            public void watch(Runnable changed) {
+                ownershipChanged = changed;
+            }
+        };
+        return (Engine) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Engine.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("ownership") ? ownership : method.invoke(disk, arguments));
+    }
+
     /** In the first of two partitions. */
     private void storeMessages(int count, Path bridge) {
-        QueueLayout layout = new QueueLayout(bridge);
-        layout.prepare(2);
+        BridgeLogs.Layout layout = new BridgeDirectories(directory).prepare(DiskLogStore.id(bridge), 2);
         PartitionSettings settings = new PartitionSettings(1 << 20, 1 << 20, false);
         try (PartitionQueue queue = PartitionQueues.await(
-                queues.begin(layout.partition(0), new PartitionId("a", 0), settings, new QueueCounters(), false))) {
+                queues.begin(layout.current().get(0), new PartitionId("a", 0), settings, new QueueCounters(), false))) {
             for (int i = 0; i < count; i++) {
                 queue.append(
                         new BridgeMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),

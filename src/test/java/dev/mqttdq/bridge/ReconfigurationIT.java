@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.store.OrphanQueue;
 import dev.mqttdq.testkit.BridgeStats;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Subscriber;

@@ -8,7 +8,6 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.testkit.MemoryQueue;
-import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +17,7 @@ class DeadLettersTest {
     void keepsTheOrderOfWhatIsGivenUpWhileThePartitionOpens() {
         MemoryQueue queue = new MemoryQueue();
         CompletableFuture<PartitionQueue> opening = new CompletableFuture<>();
-        DeadLetters letters = new DeadLetters(Path.of("none yet"), 1_000, (directory, settings) -> opening);
+        DeadLetters letters = new DeadLetters(false, 1_000, settings -> opening);
 
         for (String topic : new String[] {"a", "b", "c"}) {
             BridgeMessage message =

@@ -7,7 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.ProtocolVersion;
-import dev.mqttdq.store.PropertiesFile;
+import dev.mqttdq.store.VersionedProperties;
+import dev.mqttdq.store.disk.DiskCatalog;
 import dev.mqttdq.testkit.LocalSide;
 import dev.mqttdq.testkit.MemoryQueue;
 import dev.mqttdq.testkit.Reaction;
@@ -35,7 +36,11 @@ class JoinIT {
     }
 
     private LocalSide.Builder side(ScriptedPeer broker, String filter) {
-        return LocalSide.at(broker.port()).filter(filter).sessions(new LocalSessionNotes(notes));
+        return LocalSide.at(broker.port())
+                .filter(filter)
+                .sessions(new LocalSessionNotes(
+                        new DiskCatalog(notes.resolveSibling(".")),
+                        notes.getFileName().toString()));
     }
 
     private void subscribedBefore(ScriptedPeer broker, ProtocolVersion version) {
@@ -135,7 +140,12 @@ class JoinIT {
 
     private void awaitNoted(String subscribed) {
         await("only " + subscribed + " is noted")
-                .untilAsserted(() -> assertThat(PropertiesFile.read(notes).values())
+                .untilAsserted(() -> assertThat(VersionedProperties.read(
+                                        new DiskCatalog(notes.resolveSibling(".")),
+                                        notes.getFileName().toString(),
+                                        3)
+                                .properties()
+                                .values())
                         .singleElement()
                         .asString()
                         .satisfies(note -> assertThat(note.lines().skip(2)).containsExactly(subscribed)));

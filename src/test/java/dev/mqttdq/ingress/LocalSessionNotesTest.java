@@ -8,6 +8,7 @@ import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.ingress.LocalSubscription.Instance;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.store.disk.DiskCatalog;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -146,7 +147,7 @@ class LocalSessionNotesTest {
 
     /** Each time from the file, as after a restart. */
     private LocalSessionNotes notes() {
-        return new LocalSessionNotes(dataDir.resolve("local-sessions.properties"));
+        return new LocalSessionNotes(new DiskCatalog(dataDir), "local-sessions.properties");
     }
 
     private LocalSubscription subscription(String filter, Qos qos) {

@@ -2,6 +2,7 @@ package dev.mqttdq.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.store.disk.DiskCatalog;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,7 +78,10 @@ class HistoryTest {
 
     private void begin() {
         history = new History(
-                () -> List.of(new History.Sample(name, messages, messages, 0, 0, "ok")), directory, () -> now);
+                () -> List.of(new History.Sample(name, messages, messages, 0, 0, "ok")),
+                new DiskCatalog(directory),
+                ".",
+                () -> now);
     }
 
     private void minutes(int count) {

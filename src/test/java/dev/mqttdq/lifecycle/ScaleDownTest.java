@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.DrainReport.State;
+import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException.Kind;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -51,7 +51,7 @@ class ScaleDownTest {
 
         @Override
         public List<Remains> remains() {
-            return draining ? List.of(new Remains(kind.name(), Path.of("."), remaining, true, null)) : List.of();
+            return draining ? List.of(new Remains(kind.name(), new LogId("."), remaining, true, null)) : List.of();
         }
     }
 

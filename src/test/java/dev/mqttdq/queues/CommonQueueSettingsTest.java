@@ -9,6 +9,7 @@ import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.ingress.LocalSubscription;
 import dev.mqttdq.ingress.LocalSubscription.Instance;
 import dev.mqttdq.key.Publisher;
+import dev.mqttdq.store.disk.DiskCatalog;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -57,6 +58,6 @@ class CommonQueueSettingsTest {
         CommonQueueSettings environment = new CommonQueueSettings(LOCAL, instance, new Publisher(null, null));
         return environment.subscription(
                 new QueueDefinition(QueueService.regular(queue, "orders/#"), id, false),
-                new LocalSessionNotes(directory.resolve("sessions.properties")));
+                new LocalSessionNotes(new DiskCatalog(directory), "sessions.properties"));
     }
 }

@@ -11,6 +11,7 @@ import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.QueueSubscriptions.Subscriber;
+import dev.mqttdq.store.disk.DiskCatalog;
 import dev.mqttdq.testkit.MemoryQueue;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.UUID;
 import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 
@@ -40,7 +42,7 @@ final class DispatchFixture {
     private Instant now = START;
 
     DispatchFixture() {
-        this(Path.of("none", "there"));
+        this(Path.of("target", "sent-marks", UUID.randomUUID().toString()));
     }
 
     /** @param mark how far messages were handed out by an earlier run */
@@ -57,7 +59,10 @@ final class DispatchFixture {
                             kept.run();
                         },
                         "q",
-                        new SentMark(mark, null)),
+                        new SentMark(
+                                new DiskCatalog(mark.resolveSibling(".")),
+                                mark.getFileName().toString(),
+                                null)),
                 counters);
     }
 

@@ -11,7 +11,11 @@ import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.store.Engine;
 import dev.mqttdq.store.PartitionQueues;
+import dev.mqttdq.store.disk.DiskCatalog;
+import dev.mqttdq.store.disk.DiskEngine;
+import dev.mqttdq.store.disk.DiskLogStore;
 import dev.mqttdq.testkit.ConfigurationInFile;
 import dev.mqttdq.testkit.OneInstance;
 import dev.mqttdq.testkit.Ports;
@@ -80,11 +84,15 @@ class QueueManagerTest {
     void makeManager() {
         write("max_queue_count = 10");
         configurations = ConfigurationInFile.of(directory.resolve("queues.conf"), directory.resolve("data"));
-        Path queues = directory.resolve("data/message_queues");
+
+        Engine engine = new DiskEngine(configurations.current(), InstantSource.system());
         QueueContext parts = new QueueContext(
-                QueueRegistry.open(queues, configurations.current().queues()),
-                new QueueStores(queues, new PartitionQueues(InstantSource.system(), System::nanoTime)),
-                new LocalSessionNotes(directory.resolve("data/queue-sessions.properties")),
+                QueueRegistry.open(engine.catalog(), configurations.current().queues()),
+                new QueueStores(
+                        engine,
+                        new PartitionQueues(
+                                new DiskLogStore(InstantSource.system()), InstantSource.system(), System::nanoTime)),
+                new LocalSessionNotes(new DiskCatalog(directory), "data/queue-sessions.properties"),
                 new Subscriptions("node", instances, network, System::nanoTime),
                 instances,
                 new Flows(context.getBean(IntegrationFlowContext.class)),

@@ -13,6 +13,7 @@ import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.queues.QueueRefusedException.Kind;
 import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.disk.DiskCatalog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -393,7 +394,7 @@ class QueueRegistryTest {
     }
 
     private QueueRegistry open(MessageQueuesSettings settings) {
-        return new QueueRegistry(directory, settings, ids);
+        return new QueueRegistry(new DiskCatalog(directory), "registry.json", settings, ids);
     }
 
     private static AbstractThrowableAssert<?, ? extends Throwable> refusal(ThrowingCallable call, Kind kind) {

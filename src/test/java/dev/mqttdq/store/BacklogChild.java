@@ -6,7 +6,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A process with a small heap that builds up a backlog, opens it again and drains it; ends with 0 when all came. */
-final class BacklogChild {
+public final class BacklogChild {
 
     private static final int PAYLOAD = 1024;
     private static final int UNDER_WAY = 2_000;

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * A process that appends and publishes until it is killed, and says on standard output what it was told: {@code S n} message
  * n is stored, {@code P n} message n was settled, {@code R k} so many settlements are recorded.
  */
-final class CrashChild {
+public final class CrashChild {
 
     static final int HEADER_BYTES = Long.BYTES;
 
@@ -65,11 +65,11 @@ final class CrashChild {
         });
     }
 
-    static long number(StoredMessage message) {
+    public static long number(StoredMessage message) {
         return ByteBuffer.wrap(message.message().payload()).getLong();
     }
 
-    static byte[] payload(long number, int more) {
+    public static byte[] payload(long number, int more) {
         return ByteBuffer.allocate(HEADER_BYTES + more).putLong(number).array();
     }
 }

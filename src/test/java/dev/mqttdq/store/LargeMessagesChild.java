@@ -1,5 +1,6 @@
 package dev.mqttdq.store;
 
+import dev.mqttdq.store.disk.DiskLogStore;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -16,7 +17,8 @@ final class LargeMessagesChild {
 
     /** Argument: directory. */
     public static void main(String[] args) {
-        PartitionQueues queues = new PartitionQueues(InstantSource.system(), System::nanoTime);
+        PartitionQueues queues =
+                new PartitionQueues(new DiskLogStore(InstantSource.system()), InstantSource.system(), System::nanoTime);
         List<QueueFixture> partitions = new ArrayList<>();
         for (int i = 0; i < PARTITIONS; i++) {
             Path directory = Path.of(args[0], Integer.toString(i));

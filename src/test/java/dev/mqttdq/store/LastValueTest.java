@@ -3,24 +3,19 @@ package dev.mqttdq.store;
 import static dev.mqttdq.store.QueueFixture.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Which message of a key is left. */
-class LastValueTest {
+class LastValueTest extends EngineContract {
 
     private static final PartitionSettings SETTINGS = PartitionSettings.ofQueue(true, false, QueueLimits.NONE);
     private static final PartitionSettings UNKEYED = PartitionSettings.ofQueue(false, false, QueueLimits.NONE);
 
-    @TempDir
-    Path directory;
-
     @Test
     void keepsTheNewestOfEachKeyInItsPlace() {
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             queue.appendKeyed("a", "a1");
             queue.appendKeyed("b", "b1");
             queue.appendKeyed("a", "a2");
@@ -33,7 +28,7 @@ class LastValueTest {
 
     @Test
     void collapsesUpdatesOfOneGroup() {
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             IntStream.range(0, 100)
                     .mapToObj(i -> queue.appendAsync(message("update " + i), "key"))
                     .toList()
@@ -46,7 +41,7 @@ class LastValueTest {
 
     @Test
     void leavesWhatIsHandedOutToItsConsumer() {
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             queue.appendKeyed("a", "a1");
             List<StoredMessage> first = queue.take(1);
             queue.appendKeyed("a", "a2");
@@ -63,7 +58,7 @@ class LastValueTest {
 
     @Test
     void endsAReleasedMessageThatANewerOneHasSuperseded() {
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             queue.appendKeyed("a", "a1");
             StoredMessage first = queue.take(1).get(0);
             queue.appendKeyed("a", "a2");
@@ -78,7 +73,7 @@ class LastValueTest {
 
     @Test
     void replacesAMessageThatWasReleased() {
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             queue.appendKeyed("a", "a1");
             queue.queue.release(queue.take(1).get(0).offset());
             queue.appendKeyed("a", "a2");
@@ -89,7 +84,7 @@ class LastValueTest {
 
     @Test
     void endsWhatIsSupersededWhenAllIsRewound() {
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             queue.appendKeyed("a", "a1");
             queue.appendKeyed("b", "b1");
             queue.take(2);
@@ -103,7 +98,7 @@ class LastValueTest {
 
     @Test
     void forgetsAKeyWithItsMessage() {
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             queue.appendKeyed("a", "a1");
             queue.publish(queue.take(1));
             queue.appendKeyed("a", "a2");
@@ -115,7 +110,7 @@ class LastValueTest {
 
     @Test
     void takesAnEmptyKeyForAKeyAndNoneForNone() {
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             queue.append("none", "none");
             queue.appendKeyed("", "empty 1");
             queue.appendKeyed("", "empty 2");
@@ -126,11 +121,11 @@ class LastValueTest {
 
     @Test
     void knowsItsKeysAfterARestart() {
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             queue.appendKeyed("a", "a1");
             queue.appendKeyed("b", "b1");
         }
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             queue.appendKeyed("a", "a2");
 
             assertThat(texts(queue.takeAll())).containsExactly("b1", "a2");
@@ -140,13 +135,13 @@ class LastValueTest {
     /** A queue that ignores keys leaves what a crash between storing a message and ending its predecessor would. */
     @Test
     void endsWhatACrashHasLeftOfAKey() {
-        try (QueueFixture queue = QueueFixture.open(directory, UNKEYED)) {
+        try (QueueFixture queue = openQueue(UNKEYED)) {
             queue.appendKeyed("a", "a1");
             queue.appendKeyed("b", "b1");
             queue.appendKeyed("a", "a2");
             queue.appendKeyed("a", "a3");
         }
-        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+        try (QueueFixture queue = openQueue(SETTINGS)) {
             assertThat(queue.counters.enqueue()).isEqualTo(4);
             assertThat(texts(queue.takeAll())).containsExactly("b1", "a3");
             assertThat(queue.counters.drop(DropReason.REPLACED)).isEqualTo(2);
@@ -155,7 +150,7 @@ class LastValueTest {
 
     @Test
     void replacesNothingInAQueueWithoutKeys() {
-        try (QueueFixture queue = QueueFixture.open(directory, UNKEYED)) {
+        try (QueueFixture queue = openQueue(UNKEYED)) {
             queue.appendKeyed("a", "a1");
             queue.appendKeyed("a", "a2");
 

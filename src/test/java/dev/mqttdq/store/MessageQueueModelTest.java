@@ -7,8 +7,8 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.PartitionSettings.Use;
-import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,17 +30,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Random requests to a last-value queue with limits, and restarts, each held against a naive queue in memory. */
 @Execution(ExecutionMode.CONCURRENT)
-class MessageQueueModelTest {
+class MessageQueueModelTest extends EngineContract {
 
     private static final int STEPS = 80;
     /** Few, so that they meet; the last stands for none. */
     private static final int KEYS = 60;
 
-    @TempDir
-    Path directory;
-
     private final AtomicLong now = new AtomicLong(1_700_000_000_000L);
-    private final PartitionQueues queues = new PartitionQueues(() -> Instant.ofEpochMilli(now.get()), System::nanoTime);
+    private final InstantSource clock = () -> Instant.ofEpochMilli(now.get());
 
     static Stream<Long> seeds() {
         return Stream.iterate(1L, seed -> seed + 1).limit(Long.getLong("store.model.seeds", 8));
@@ -199,7 +195,7 @@ class MessageQueueModelTest {
     }
 
     private QueueFixture open(Model model) {
-        return QueueFixture.open(directory, settings(model), queues);
+        return openQueue(settings(model), clock);
     }
 
     private static PartitionSettings settings(Model model) {

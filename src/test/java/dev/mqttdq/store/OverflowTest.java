@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.store.disk.DiskLogStore;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -126,7 +127,8 @@ class OverflowTest {
 
     @Test
     void warnsOnceWithTheNumber(CapturedOutput output) {
-        PartitionQueues inNoTime = new PartitionQueues(InstantSource.system(), () -> 0);
+        PartitionQueues inNoTime =
+                new PartitionQueues(new DiskLogStore(InstantSource.system()), InstantSource.system(), () -> 0);
         try (QueueFixture queue = QueueFixture.open(directory, SMALL, inNoTime)) {
             appendNumbered(queue, 0, 6_000);
         }

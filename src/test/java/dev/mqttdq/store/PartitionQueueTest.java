@@ -1,29 +1,20 @@
 package dev.mqttdq.store;
 
 import static dev.mqttdq.store.QueueFixture.message;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class PartitionQueueTest {
-
-    @TempDir
-    Path directory;
+class PartitionQueueTest extends EngineContract {
 
     @Test
     void handsOutInOrderOfAppending() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three");
 
             assertThat(queue.take(3)).extracting(QueueFixture::text).containsExactly("one", "two", "three");
@@ -31,34 +22,8 @@ class PartitionQueueTest {
     }
 
     @Test
-    void opensWithAProblemWhateverFails() throws IOException {
-        // Damage, so that the clock is asked when it is opened.
-        Files.writeString(directory.resolve(SettledStore.FILE), "x".repeat(10_000));
-        InstantSource broken = () -> {
-            throw new IllegalStateException("a failure that nobody knows");
-        };
-
-        PartitionQueues queues = new PartitionQueues(broken, System::nanoTime);
-        try (QueueFixture queue = QueueFixture.open(directory, QueueFixture.SETTINGS, queues)) {
-            assertThat(queue.queue.snapshot().broken()).isTrue();
-            assertThat(queue.queue.snapshot().problem()).contains("a failure that nobody knows");
-        }
-    }
-
-    @Test
-    void opensBesideFilesWithNamesThatNoSegmentHas() throws IOException {
-        Files.createFile(directory.resolve("9999999999999999999.seg"));
-
-        try (QueueFixture queue = QueueFixture.open(directory)) {
-            queue.append("one");
-
-            assertThat(queue.take(1)).extracting(QueueFixture::text).containsExactly("one");
-        }
-    }
-
-    @Test
     void answersAnOpenPollWithTheFirstMessageThatComes() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             CompletableFuture<List<StoredMessage>> batch = queue.pollAsync(10, 1000);
 
             queue.append("one");
@@ -69,7 +34,7 @@ class PartitionQueueTest {
 
     @Test
     void handsOutAtLeastOneHoweverFewBytesAreAskedFor() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two");
 
             assertThat(QueueFixture.await(queue.pollAsync(10, 1))).hasSize(1);
@@ -78,7 +43,7 @@ class PartitionQueueTest {
 
     @Test
     void handsOutAMessageOnlyOnce() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two");
 
             assertThat(queue.poll(1)).extracting(QueueFixture::text).containsExactly("one");
@@ -88,7 +53,7 @@ class PartitionQueueTest {
 
     @Test
     void handsOutWhatIsNotSettledAgainAfterARewind() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three", "four");
             List<StoredMessage> batch = queue.take(3);
             queue.queue.settle(batch.get(1).offset(), Settlement.PUBLISHED);
@@ -101,7 +66,7 @@ class PartitionQueueTest {
 
     @Test
     void withdrawsThePollOnARewind() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             CompletableFuture<List<StoredMessage>> withdrawn = queue.pollAsync(1, 1);
             queue.queue.rewind();
             queue.append("one");
@@ -113,7 +78,7 @@ class PartitionQueueTest {
 
     @Test
     void readsAMessageThatIsHandedOutAgain() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two");
             List<StoredMessage> batch = queue.take(2);
 
@@ -125,7 +90,7 @@ class PartitionQueueTest {
 
     @Test
     void fetchesNothingWhereTheMessageHasEnded() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one");
             List<StoredMessage> batch = queue.take(1);
             queue.publish(batch);
@@ -136,12 +101,12 @@ class PartitionQueueTest {
 
     @Test
     void keepsTheUnsettledOverAReopening() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three", "four", "five");
             List<StoredMessage> batch = queue.take(4);
             queue.publish(List.of(batch.get(0), batch.get(2)));
         }
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             assertThat(queue.queue.snapshot().buffered()).isEqualTo(3);
             assertThat(queue.take(3)).extracting(QueueFixture::text).containsExactly("two", "four", "five");
         }
@@ -150,13 +115,13 @@ class PartitionQueueTest {
     @Test
     void neverUsesAnOffsetTwice() {
         long last;
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two");
             List<StoredMessage> batch = queue.take(2);
             last = batch.get(1).offset();
             queue.publish(batch);
         }
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("three");
 
             assertThat(queue.take(1).get(0).offset()).isEqualTo(last + 1);
@@ -165,7 +130,7 @@ class PartitionQueueTest {
 
     @Test
     void countsWhatEndedWhenItIsRecorded() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three");
             List<StoredMessage> batch = queue.take(3);
             queue.publish(batch.subList(0, 1));
@@ -183,7 +148,7 @@ class PartitionQueueTest {
 
     @Test
     void tellsWhatItHolds() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three");
             queue.take(1);
 
@@ -202,10 +167,10 @@ class PartitionQueueTest {
     /** As when the service starts while the remote is away. */
     @Test
     void tellsSinceWhenTheOldestMessageWaitsAlsoWhereNobodyAsksForAny() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one");
         }
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             await().untilAsserted(() ->
                     assertThat(queue.queue.snapshot().oldestArrivalMillis()).isEqualTo(1_700_000_000_000L));
         }
@@ -213,7 +178,7 @@ class PartitionQueueTest {
 
     @Test
     void refusesAMessageWhenItIsClosed() {
-        QueueFixture queue = QueueFixture.open(directory);
+        QueueFixture queue = openQueue();
         queue.close();
 
         assertThatThrownBy(() -> queue.appendAsync(message("late")).get())
@@ -227,57 +192,18 @@ class PartitionQueueTest {
     @Test
     void storesWhatIsUnderWayBeforeItCloses() {
         CompletableFuture<Void> stored;
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             stored = queue.appendAsync(message("last"));
         }
         assertThat(stored).isCompleted();
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             assertThat(queue.take(1)).extracting(QueueFixture::text).containsExactly("last");
         }
     }
 
     @Test
-    void refusesASecondQueueOnTheDirectory() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
-            queue.append("one");
-
-            assertThatThrownBy(() -> QueueFixture.open(directory))
-                    .isInstanceOfSatisfying(
-                            StorageException.class,
-                            refused -> assertThat(refused.kind()).isEqualTo(StorageException.Kind.LOCKED))
-                    .hasMessageContaining(directory.toString());
-            queue.append("two");
-            assertThat(queue.take(2)).extracting(QueueFixture::text).containsExactly("one", "two");
-        }
-    }
-
-    @Test
-    void refusesAnotherProcessAlsoAfterItRefusedAQueueOfItsOwn() throws Exception {
-        PartitionQueues queues = new PartitionQueues(InstantSource.system(), System::nanoTime);
-        try (QueueFixture queue = QueueFixture.open(directory, QueueFixture.SETTINGS, queues)) {
-            queue.append("one");
-            assertThatThrownBy(() -> QueueFixture.open(directory, QueueFixture.SETTINGS, queues))
-                    .isInstanceOf(StorageException.class);
-
-            Process other = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            BacklogChild.class.getName(),
-                            directory.toString(),
-                            "1")
-                    .redirectErrorStream(true)
-                    .start();
-            assertThat(new String(other.getInputStream().readAllBytes(), UTF_8))
-                    .contains("the queue directory " + directory + " is in use by another process");
-            assertThat(other.waitFor()).isEqualTo(1);
-        }
-    }
-
-    @Test
     void doesNotMindInterruptedCallersNorListenersThatInterrupt() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             publishInterrupting(queue);
             for (int i = 0; i < 50; i++) {
                 Thread.currentThread().interrupt();
@@ -296,18 +222,5 @@ class PartitionQueueTest {
             queue.publish(batch);
             publishInterrupting(queue);
         });
-    }
-
-    @Test
-    void worksAgainInADirectoryThatWasClosed() {
-        PartitionQueues queues = new PartitionQueues(InstantSource.system(), System::nanoTime);
-        for (int round = 0; round < 3; round++) {
-            try (QueueFixture queue = QueueFixture.open(directory, QueueFixture.SETTINGS, queues)) {
-                queue.append("round " + round);
-            }
-        }
-        try (QueueFixture queue = QueueFixture.open(directory)) {
-            assertThat(queue.take(3)).extracting(QueueFixture::text).containsExactly("round 0", "round 1", "round 2");
-        }
     }
 }

@@ -8,7 +8,6 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -23,28 +22,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToIntFunction;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A queue that prefers some messages to others and holds some back. Here the first character says how much it prefers one. */
-class PreferredMessagesTest {
+class PreferredMessagesTest extends EngineContract {
 
     private static final long NEVER = Long.MAX_VALUE;
     private static final ToIntFunction<BridgeMessage> FIRST_DIGIT = message -> message.payload()[0] - '0';
 
-    @TempDir
-    Path directory;
-
     private final AtomicLong now = new AtomicLong(1_700_000_000_000L);
-    private final PartitionQueues queues = new PartitionQueues(() -> Instant.ofEpochMilli(now.get()), System::nanoTime);
+    private final InstantSource clock = () -> Instant.ofEpochMilli(now.get());
 
     private static PartitionSettings settings(QueueLimits limits) {
         return PartitionSettings.ofQueue(false, false, limits).preferring(FIRST_DIGIT);
     }
 
     private QueueFixture open() {
-        return QueueFixture.open(directory, settings(QueueLimits.NONE), queues);
+        return openQueue(settings(QueueLimits.NONE), clock);
     }
 
     private BridgeMessage message(String payload, long delaySeconds) {
@@ -116,9 +111,9 @@ class PreferredMessagesTest {
 
     @Test
     void answersByItselfWhenTheTimeHasCome() {
-        PartitionQueues real = new PartitionQueues(InstantSource.system(), System::nanoTime);
+
         now.set(System.currentTimeMillis());
-        try (QueueFixture queue = QueueFixture.open(directory, settings(QueueLimits.NONE), real)) {
+        try (QueueFixture queue = openQueue(settings(QueueLimits.NONE))) {
             queue.append(message("0", 1));
 
             assertThat(queue.poll(1)).hasSize(1);

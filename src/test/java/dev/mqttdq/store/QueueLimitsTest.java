@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -16,15 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** What goes when there is too much, or when it is too old. */
-class QueueLimitsTest {
+class QueueLimitsTest extends EngineContract {
 
     private static final long NEVER = Long.MAX_VALUE;
-
-    @TempDir
-    Path directory;
 
     private final AtomicLong now = new AtomicLong(1_700_000_000_000L);
 
@@ -103,7 +98,7 @@ class QueueLimitsTest {
     @Test
     void countsAReplacedMessageNoMore() {
         PartitionSettings settings = PartitionSettings.ofQueue(true, false, new QueueLimits(2, NEVER, NEVER));
-        try (QueueFixture queue = QueueFixture.open(directory, settings)) {
+        try (QueueFixture queue = openQueue(settings)) {
             queue.appendKeyed("a", "a1");
             queue.appendKeyed("b", "b1");
             queue.appendKeyed("b", "b2");
@@ -130,7 +125,7 @@ class QueueLimitsTest {
     @Test
     void dropsByItselfWhatBecomesTooOld() {
         PartitionSettings settings = settings(new QueueLimits(NEVER, NEVER, 200));
-        try (QueueFixture queue = QueueFixture.open(directory, settings)) {
+        try (QueueFixture queue = openQueue(settings)) {
             now.set(System.currentTimeMillis());
             append(queue, 0, 10);
 
@@ -212,7 +207,7 @@ class QueueLimitsTest {
 
     private QueueFixture open(QueueLimits limits) {
         InstantSource clock = () -> Instant.ofEpochMilli(now.get());
-        return QueueFixture.open(directory, settings(limits), new PartitionQueues(clock, System::nanoTime));
+        return openQueue(settings(limits), clock);
     }
 
     private static PartitionSettings settings(QueueLimits limits) {

@@ -3,21 +3,16 @@ package dev.mqttdq.store;
 import static dev.mqttdq.store.QueueFixture.MEGABYTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class ReleaseTest {
-
-    @TempDir
-    Path directory;
+class ReleaseTest extends EngineContract {
 
     @Test
     void makesOneMessageDueAgainBeforeAllLaterOnes() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three", "four");
             List<StoredMessage> handedOut = queue.take(3);
 
@@ -30,7 +25,7 @@ class ReleaseTest {
 
     @Test
     void keepsTheOrderOfSeveral() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three");
             List<StoredMessage> handedOut = queue.take(3);
 
@@ -43,7 +38,7 @@ class ReleaseTest {
 
     @Test
     void answersAPollThatWaits() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one");
             StoredMessage one = queue.take(1).get(0);
             CompletableFuture<List<StoredMessage>> waiting = queue.pollAsync(1, MEGABYTE);
@@ -58,7 +53,7 @@ class ReleaseTest {
 
     @Test
     void takesAMessageFromWhoHadIt() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one");
             List<StoredMessage> one = queue.take(1);
             queue.queue.release(one.get(0).offset());
@@ -73,7 +68,7 @@ class ReleaseTest {
 
     @Test
     void doesNothingForAMessageThatIsNotHandedOut() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two");
             StoredMessage one = queue.take(1).get(0);
             queue.publish(List.of(one));
@@ -88,7 +83,7 @@ class ReleaseTest {
 
     @Test
     void isUndoneByNothingButTheNextHandOut() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three");
             List<StoredMessage> handedOut = queue.take(2);
             queue.queue.release(handedOut.get(0).offset());
@@ -100,7 +95,7 @@ class ReleaseTest {
 
     @Test
     void leavesAMessageWithWhoKeepsItWhenTheOthersAreDueAgain() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three");
             StoredMessage two = queue.take(3).get(1);
 

@@ -6,17 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
-import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class RetryTest {
-
-    @TempDir
-    Path directory;
+class RetryTest extends EngineContract {
 
     private static List<StoredMessage> retry(QueueFixture queue, List<StoredMessage> messages) {
         messages.forEach(message -> queue.queue.retry(message.offset()));
@@ -25,7 +21,7 @@ class RetryTest {
 
     @Test
     void takesTurnsWithMessagesThatWereNeverHandedOut() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three", "four", "five", "six", "seven");
             retry(queue, queue.take(3));
 
@@ -37,7 +33,7 @@ class RetryTest {
 
     @Test
     void letsNewMessagesThroughHoweverOftenAllOthersComeAgain() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("bad", "bad", "bad", "good", "good", "good");
             retry(queue, queue.take(3));
             int good = 0;
@@ -56,7 +52,7 @@ class RetryTest {
 
     @Test
     void givesEachOfThoseThatComeAgainItsTurn() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three");
             retry(queue, queue.take(3));
             retry(queue, queue.take(2));
@@ -67,7 +63,7 @@ class RetryTest {
 
     @Test
     void comesAfterWhatWasReleased() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three", "four");
             List<StoredMessage> handedOut = queue.take(3);
             queue.queue.retry(handedOut.get(0).offset());
@@ -80,7 +76,7 @@ class RetryTest {
 
     @Test
     void isTheOldestForLimitsAllTheSame() {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+        try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three");
             retry(queue, queue.take(1));
             queue.queue.reconfigure(
@@ -93,10 +89,10 @@ class RetryTest {
     @Test
     void letsNothingThroughThatIsTooOldThoughSomethingYoungerComesBeforeIt() {
         AtomicLong now = new AtomicLong(QueueFixture.message("").arrivedAtMillis());
-        PartitionQueues queues = new PartitionQueues(() -> Instant.ofEpochMilli(now.get()), System::nanoTime);
+        InstantSource clock = () -> Instant.ofEpochMilli(now.get());
         PartitionSettings settings =
                 PartitionSettings.ofQueue(false, true, new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, 1000));
-        try (QueueFixture queue = QueueFixture.open(directory, settings, queues)) {
+        try (QueueFixture queue = openQueue(settings, clock)) {
             // The clock was set back after the first.
             queue.append(arrivedAt("young", now.get() + 5000));
             queue.append(arrivedAt("old", now.get()));

@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.store.disk.DiskLogStore;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -230,8 +231,9 @@ final class StoreBench {
     }
 
     private static PartitionQueue open(Path directory) {
-        return PartitionQueues.await(new PartitionQueues(InstantSource.system(), System::nanoTime)
-                .begin(directory, new PartitionId("bench", 0), SETTINGS, new QueueCounters(), true));
+        return PartitionQueues.await(new PartitionQueues(
+                        new DiskLogStore(InstantSource.system()), InstantSource.system(), System::nanoTime)
+                .begin(DiskLogStore.id(directory), new PartitionId("bench", 0), SETTINGS, new QueueCounters(), true));
     }
 
     private static void append(PartitionQueue queue, BridgeMessage message, int group) throws InterruptedException {

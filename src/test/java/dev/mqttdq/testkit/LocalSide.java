@@ -21,6 +21,7 @@ import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.QueueCounters;
+import dev.mqttdq.store.disk.DiskCatalog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -213,7 +214,9 @@ public final class LocalSide implements AutoCloseable {
             try {
                 Path file = Files.createTempFile("sessions", ".properties");
                 file.toFile().deleteOnExit();
-                return new LocalSessionNotes(file);
+                return new LocalSessionNotes(
+                        new DiskCatalog(file.resolveSibling(".")),
+                        file.getFileName().toString());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

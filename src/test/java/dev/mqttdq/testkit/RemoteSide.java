@@ -19,6 +19,7 @@ import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
+import dev.mqttdq.store.disk.DiskLogStore;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -51,7 +52,7 @@ public final class RemoteSide implements AutoCloseable {
     private RemoteSide(BridgeSettings settings, InstantSource clock) {
         this.clock = clock;
         loops = new Loops(settings.name() + "-egress", clock);
-        PartitionQueues queues = new PartitionQueues(clock, System::nanoTime);
+        PartitionQueues queues = new PartitionQueues(new DiskLogStore(clock), clock, System::nanoTime);
         partitions = IntStream.range(0, settings.bufferPoolSize())
                 .mapToObj(index -> open(queues, settings, index))
                 .toList();
@@ -64,9 +65,9 @@ public final class RemoteSide implements AutoCloseable {
                         retries,
                         (message, latency) -> {},
                         new DeadLetters(
-                                settings.queue().baseDir().resolve("no dead letters yet"),
+                                false,
                                 settings.queue().deadLetterBytes(),
-                                (place, how) -> CompletableFuture.completedFuture(deadLetters)),
+                                how -> CompletableFuture.completedFuture(deadLetters)),
                         null));
     }
 
@@ -97,7 +98,8 @@ public final class RemoteSide implements AutoCloseable {
 
     private PartitionQueue open(PartitionQueues queues, BridgeSettings settings, int index) {
         return PartitionQueues.await(queues.begin(
-                settings.queue().baseDir().resolve(settings.name()).resolve(Integer.toString(index)),
+                DiskLogStore.id(
+                        settings.queue().baseDir().resolve(settings.name()).resolve(Integer.toString(index))),
                 new PartitionId(settings.name(), index),
                 new PartitionSettings(
                         settings.queue().segBytes(), settings.queue().maxTotalBytes(), true),

@@ -1,13 +1,10 @@
 package dev.mqttdq.api.security;
 
-import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
-import dev.mqttdq.file.WholeFile;
 import dev.mqttdq.message.Printable;
-import java.io.IOException;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.StorageException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
@@ -15,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
-import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.ResponseEntity;
@@ -36,22 +32,23 @@ public class AuditLog {
     /** An attribute of requests whose path and parameters do not tell what they do. */
     public static final String WHAT = "dev.mqttdq.audit";
 
+    private static final String KEY = "audit.log";
+    private static final int VERSION = 1;
     private static final int KEPT = 1_000;
     private static final JsonMapper JSON = JsonMapper.shared();
 
-    private final Path file;
+    private final Catalog catalog;
     private final Deque<Entry> entries = new ArrayDeque<>();
 
-    AuditLog(ConfigurationStates configurations) {
-        file = configurations.current().configuration().dataDir().resolve("audit.log");
-        if (Files.exists(file)) {
-            try {
-                for (String line : Files.readAllLines(file, StandardCharsets.UTF_8)) {
-                    entries.add(JSON.readValue(line, Entry.class));
-                }
-            } catch (IOException | JacksonException e) {
-                log.warn("audit.log could not be read: {}", e.toString());
-            }
+    AuditLog(Catalog catalog) {
+        this.catalog = catalog;
+        try {
+            catalog.read(KEY)
+                    .ifPresent(stored -> new String(stored, StandardCharsets.UTF_8)
+                            .lines()
+                            .forEach(line -> entries.add(JSON.readValue(line, Entry.class))));
+        } catch (StorageException | JacksonException e) {
+            log.warn("Cannot load the audit log: {}", e.getMessage());
         }
     }
 
@@ -80,13 +77,12 @@ public class AuditLog {
             entries.removeFirst();
         }
         StringBuilder lines = new StringBuilder();
-        entries.forEach(one -> lines.append(JSON.writeValueAsString(one)).append('\n'));
+        entries.forEach(one -> lines.append(JSON.<ObjectNode>valueToTree(one).put("version", VERSION))
+                .append('\n'));
         try {
-            if (Files.isDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()))) {
-                WholeFile.replace(file, StandardCharsets.UTF_8.encode(lines.toString()), false, WholeFile::create);
-            }
-        } catch (IOException e) {
-            log.warn("audit.log could not be written: {}", e.toString());
+            catalog.write(KEY, lines.toString().getBytes(StandardCharsets.UTF_8), Catalog.Durability.DURABLE);
+        } catch (StorageException e) {
+            log.warn("Cannot save the audit log: {}", e.getMessage());
         }
     }
 }

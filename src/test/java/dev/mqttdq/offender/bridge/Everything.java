@@ -4,6 +4,7 @@ import com.google.re2j.Pattern;
 import com.typesafe.config.Config;
 import dev.mqttdq.offender.Entry;
 import io.netty.channel.Channel;
+import java.io.File;
 import java.util.concurrent.TimeUnit;
 import org.h2.mvstore.MVStore;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -29,5 +30,9 @@ abstract class Everything {
         Thread.sleep(0);
         TimeUnit.SECONDS.sleep(0);
         return System.currentTimeMillis() + System.nanoTime();
+    }
+
+    File stateFile() {
+        return new File("state");
     }
 }

@@ -1,0 +1,31 @@
+package dev.mqttdq;
+
+import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.PartitionQueues;
+import dev.mqttdq.store.disk.DiskEngine;
+import java.time.InstantSource;
+import java.util.function.LongSupplier;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** Chooses the storage engine; no other class outside the engines knows which one runs. */
+@Configuration(proxyBeanMethods = false)
+class StorageConfiguration {
+
+    @Bean
+    Engine engine(ConfigurationService configurations) {
+        return new DiskEngine(configurations.current(), InstantSource.system());
+    }
+
+    @Bean
+    Catalog catalog(Engine engine) {
+        return engine.catalog();
+    }
+
+    @Bean
+    PartitionQueues partitionQueues(Engine engine, LongSupplier nanoTime) {
+        return new PartitionQueues(engine.logs(), InstantSource.system(), nanoTime);
+    }
+}

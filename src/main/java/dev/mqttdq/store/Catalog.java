@@ -1,0 +1,36 @@
+package dev.mqttdq.store;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Small documents by key: sessions, queue definitions, history. A key is a name, optionally after a group and a slash. Methods may
+ * block and throw {@link StorageException}. Thread-safe, with one writer for each key.
+ */
+public interface Catalog {
+
+    enum Durability {
+        /** Cheap enough for the data path. A power failure may lose or damage the document. */
+        BEST_EFFORT,
+        /** Atomic, and durable on return. */
+        DURABLE,
+        /** Durable, and the engine may keep earlier versions for manual recovery. */
+        WITH_BACKUPS
+    }
+
+    Optional<byte[]> read(String key);
+
+    /** The sorted keys in a group. */
+    List<String> list(String group);
+
+    void write(String key, byte[] document, Durability durability);
+
+    /** Extends a document, with {@link Durability#BEST_EFFORT}. */
+    void append(String key, byte[] more);
+
+    /** Does nothing if the key is missing. */
+    void delete(String key);
+
+    /** Where an operator finds the document. */
+    String locate(String key);
+}

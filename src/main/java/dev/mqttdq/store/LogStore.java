@@ -1,0 +1,20 @@
+package dev.mqttdq.store;
+
+import java.util.concurrent.Executor;
+
+/** Opens and deletes the logs of an {@link Engine}. Methods may block and throw {@link StorageException}. Thread-safe. */
+public interface LogStore {
+
+    /**
+     * Opens a log for its only writer, and creates it if it is missing. Corrupt records do not fail the call.
+     *
+     * @param owner runs tasks on the partition's thread, where the log must complete its futures
+     * @throws StorageException of kind LOCKED if the log has another writer
+     */
+    PartitionLog open(LogId id, PartitionSettings settings, Executor owner);
+
+    boolean exists(LogId id);
+
+    /** Deletes a closed log if it exists. An interrupted deletion never brings back a settled message. */
+    void delete(LogId id);
+}

@@ -1,0 +1,63 @@
+package dev.mqttdq.store;
+
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The bounded pool that all partitions share. A partition runs on one thread at a time. The threads are never interrupted, because
+ * an interrupt closes the file that is being written; idle ones exit. Thread-safe.
+ */
+final class StoreThreads {
+
+    /** They mostly wait for fsync, so the count follows a device's useful queue depth rather than the CPU count. */
+    static final int THREADS = 16;
+
+    private static final long KEEP_ALIVE_SECONDS = 5;
+
+    /** Its queue holds each partition at most once. */
+    private final ThreadPoolExecutor pool = new ThreadPoolExecutor(
+            THREADS, THREADS, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), StoreThreads::thread);
+
+    private final ScheduledThreadPoolExecutor timers = new ScheduledThreadPoolExecutor(1, StoreThreads::thread);
+    private final AtomicInteger active = new AtomicInteger();
+
+    StoreThreads() {
+        pool.allowCoreThreadTimeOut(true);
+        timers.setRemoveOnCancelPolicy(true);
+    }
+
+    private static Thread thread(Runnable task) {
+        Thread thread = new Thread(task, "store");
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    void execute(Runnable turn) {
+        active.incrementAndGet();
+        pool.execute(() -> {
+            try {
+                turn.run();
+            } finally {
+                active.decrementAndGet();
+            }
+        });
+    }
+
+    Future<?> schedule(Runnable wakeUp, long nanos) {
+        return timers.schedule(wakeUp, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    /** Whether an idle partition may wait on its thread for more requests, which saves a handover. */
+    boolean hasSpareThreads() {
+        return active.get() <= THREADS / 2;
+    }
+
+    /** Whether partitions are waiting for a thread. */
+    boolean isSaturated() {
+        return active.get() > THREADS;
+    }
+}

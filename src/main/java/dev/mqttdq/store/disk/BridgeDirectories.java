@@ -1,0 +1,191 @@
+package dev.mqttdq.store.disk;
+
+import static dev.mqttdq.store.disk.DiskLogStore.directory;
+import static dev.mqttdq.store.disk.DiskLogStore.id;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.store.BridgeLogs;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.OrphanQueue;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.VersionedProperties;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lists every directory that holds a bridge's queue, so that orphans are found wherever {@code queue.base_dir} pointed. Paths
+ * inside the data directory are stored relative to it, so that a backup can be restored elsewhere.
+ */
+public final class BridgeDirectories implements BridgeLogs {
+
+    private static final Logger log = LoggerFactory.getLogger(BridgeDirectories.class);
+
+    private static final String FILE = "queue-directories.properties";
+    private static final int VERSION = 2;
+
+    private final Path dataDir;
+    private final Catalog catalog;
+
+    /** Bridge names by absolute directory. */
+    private Map<Path, String> known = new TreeMap<>();
+
+    public BridgeDirectories(Path dataDir) {
+        this.dataDir = dataDir;
+        catalog = new DiskCatalog(dataDir);
+        VersionedProperties stored = VersionedProperties.read(catalog, FILE, VERSION);
+        stored.properties()
+                .forEach((directory, bridge) -> known.put(dataDir.resolve(directory.toString()), bridge.toString()));
+        if (stored.version() < VERSION) {
+            Map.copyOf(known).forEach(this::relocate);
+            try {
+                save(known);
+            } catch (StorageException e) {
+                log.warn("{}; the file is migrated at the next start", e.getMessage());
+            }
+        }
+    }
+
+    /** Earlier formats stored absolute paths. In a restored backup, the queue is at the longest suffix that exists here. */
+    private void relocate(Path stored, String bridge) {
+        for (int i = 0; i < stored.getNameCount() && !stored.startsWith(dataDir); i++) {
+            Path restored = dataDir.resolve(stored.subpath(i, stored.getNameCount()));
+            if (!known.containsKey(restored) && Files.isDirectory(restored) && isQueue(restored)) {
+                known.remove(stored);
+                known.put(restored, bridge);
+                return;
+            }
+        }
+    }
+
+    @Override
+    public LogId root(BridgeSettings bridge) {
+        return id(bridge.queue().baseDir().resolve(bridge.name()));
+    }
+
+    @Override
+    public synchronized void register(LogId root, String bridge) {
+        update(next -> next.put(directory(root), bridge));
+    }
+
+    @Override
+    public synchronized Optional<LogId> find(String bridge) {
+        return known.keySet().stream()
+                .filter(directory -> bridge.equals(known.get(directory)) && new QueueLayout(directory).exists())
+                .map(DiskLogStore::id)
+                .findFirst();
+    }
+
+    @Override
+    public synchronized void adopt(LogId root, LogId former) {
+        QueueLayout left = new QueueLayout(directory(former));
+        new QueueLayout(directory(root)).adopt(directory(former));
+        // If both bridges have dead letters, those of the former one stay listed as an orphan.
+        if (!left.exists()) {
+            update(next -> next.remove(directory(former)));
+        }
+    }
+
+    @Override
+    public Layout prepare(LogId root, int partitions) {
+        new QueueLayout(directory(root)).prepare(partitions);
+        return layout(root);
+    }
+
+    @Override
+    public Layout layout(LogId root) {
+        QueueLayout layout = new QueueLayout(directory(root));
+        return new Layout(
+                ids(layout.present(layout.partitions())),
+                layout.surplus().stream().map(BridgeDirectories::ids).toList(),
+                id(layout.deadLetters()));
+    }
+
+    private static List<LogId> ids(List<Path> directories) {
+        return directories.stream().map(DiskLogStore::id).toList();
+    }
+
+    @Override
+    public boolean exists(LogId root) {
+        return Files.isDirectory(directory(root));
+    }
+
+    @Override
+    public synchronized List<OrphanQueue> orphans(Collection<LogId> inUse) {
+        Set<Path> used = inUse.stream().map(root -> real(directory(root))).collect(Collectors.toSet());
+        return known.entrySet().stream()
+                .filter(entry -> !used.contains(real(entry.getKey())) && isQueue(entry.getKey()))
+                .map(entry -> new OrphanQueue(entry.getValue(), id(entry.getKey()), bytes(entry.getKey())))
+                .toList();
+    }
+
+    @Override
+    public synchronized void delete(LogId root) {
+        new QueueLayout(directory(root)).purge();
+        update(next -> next.remove(directory(root)));
+    }
+
+    @Override
+    public long freeBytes(LogId root) {
+        return Disk.DISK.usableBytes(directory(root));
+    }
+
+    /** Memory changes only after the write, so that a failed change is retried and blocks no other bridge. */
+    private void update(Consumer<Map<Path, String>> change) {
+        Map<Path, String> next = new TreeMap<>(known);
+        change.accept(next);
+        if (!next.equals(known)) {
+            save(next);
+        }
+    }
+
+    private void save(Map<Path, String> next) {
+        Properties stored = new Properties();
+        next.forEach((directory, bridge) -> stored.setProperty(
+                (directory.startsWith(dataDir) ? dataDir.relativize(directory) : directory).toString(), bridge));
+        new VersionedProperties(VERSION, stored).write(catalog, FILE);
+        known = next;
+    }
+
+    /** One directory may have several names. */
+    private static Path real(Path directory) {
+        try {
+            return directory.toRealPath();
+        } catch (IOException e) {
+            return directory;
+        }
+    }
+
+    private static boolean isQueue(Path directory) {
+        try {
+            return new QueueLayout(directory).exists();
+        } catch (StorageException e) {
+            // There is something, whatever it is.
+            return true;
+        }
+    }
+
+    private static long bytes(Path directory) {
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.filter(Files::isRegularFile)
+                    .mapToLong(path -> path.toFile().length())
+                    .sum();
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read " + directory, e);
+        }
+    }
+}

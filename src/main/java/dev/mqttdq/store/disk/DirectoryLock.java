@@ -1,0 +1,86 @@
+package dev.mqttdq.store.disk;
+
+import dev.mqttdq.file.PrivateFiles;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.StorageException.Kind;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a directory to one queue: against other processes by a lock of the operating system, inside this one by a set of
+ * the directories in use. The set comes first, because closing a second channel to a file gives up the lock that the process
+ * has on it through another. Unreliable on network file systems without locks.
+ */
+final class DirectoryLock implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DirectoryLock.class);
+
+    static final String FILE = "lock";
+
+    private final Path directory;
+    private final Set<Path> inUse;
+    /** The lock lives as long as this. */
+    private final FileChannel channel;
+
+    private DirectoryLock(Path directory, Set<Path> inUse, FileChannel channel) {
+        this.directory = directory;
+        this.inUse = inUse;
+        this.channel = channel;
+    }
+
+    /**
+     * Takes the directory, which is made where it is missing.
+     *
+     * @param inUse the directories that this process has; thread-safe
+     * @throws StorageException of kind LOCKED where somebody else has it
+     */
+    static DirectoryLock acquire(Path directory, Set<Path> inUse) {
+        Path file = directory.resolve(FILE);
+        return DiskErrors.wrapping("cannot lock", file, () -> {
+            Path real = PrivateFiles.createDirectories(directory).toRealPath();
+            if (!inUse.add(real)) {
+                throw refusal(directory);
+            }
+            try {
+                return new DirectoryLock(real, inUse, lock(directory, file));
+            } catch (IOException | RuntimeException e) {
+                inUse.remove(real);
+                throw e;
+            }
+        });
+    }
+
+    private static FileChannel lock(Path directory, Path file) throws IOException {
+        FileChannel channel = FileChannel.open(
+                file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), PrivateFiles.ofFile());
+        try {
+            if (channel.tryLock() != null) {
+                return channel;
+            }
+        } catch (OverlappingFileLockException e) {
+            LOG.debug("this process has locked {}", file, e);
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+        channel.close();
+        throw refusal(directory);
+    }
+
+    private static StorageException refusal(Path directory) {
+        return new StorageException(
+                Kind.LOCKED, "the queue directory " + directory + " is in use by another process or queue");
+    }
+
+    @Override
+    public void close() {
+        PartitionDirectory.release(directory, channel);
+        inUse.remove(directory);
+    }
+}

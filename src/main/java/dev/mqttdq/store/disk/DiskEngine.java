@@ -1,0 +1,59 @@
+package dev.mqttdq.store.disk;
+
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.store.BridgeLogs;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.LogStore;
+import dev.mqttdq.store.Ownership;
+import java.nio.file.Path;
+import java.time.InstantSource;
+
+/** The default engine: all state is in this instance's data directory, or in a bridge's {@code queue.base_dir}. */
+public final class DiskEngine implements Engine {
+
+    private final Path queues;
+    private final LogStore logs;
+    private final Catalog catalog;
+    private final BridgeLogs bridgeLogs;
+
+    /** @throws StorageException if the data directory is unreadable or has a newer format */
+    public DiskEngine(Configuration configuration, InstantSource clock) {
+        DirectoryMarker.openDataDirectory(configuration.dataDir());
+        queues = configuration.messageQueuesDir();
+        logs = new DiskLogStore(clock);
+        catalog = new DiskCatalog(configuration.dataDir());
+        bridgeLogs = new BridgeDirectories(configuration.dataDir());
+    }
+
+    @Override
+    public LogStore logs() {
+        return logs;
+    }
+
+    @Override
+    public BridgeLogs bridgeLogs() {
+        return bridgeLogs;
+    }
+
+    @Override
+    public LogId queueLog(String queueId) {
+        return DiskLogStore.id(queues.resolve(queueId));
+    }
+
+    @Override
+    public LogId deadLetterLog(String queueId) {
+        return queueLog(queueId + "-dead");
+    }
+
+    @Override
+    public Catalog catalog() {
+        return catalog;
+    }
+
+    @Override
+    public Ownership ownership() {
+        return Ownership.EXCLUSIVE;
+    }
+}

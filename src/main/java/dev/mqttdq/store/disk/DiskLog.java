@@ -1,0 +1,224 @@
+package dev.mqttdq.store.disk;
+
+import dev.mqttdq.store.Append;
+import dev.mqttdq.store.Block;
+import dev.mqttdq.store.PartitionLog;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.SettledOffsets;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.StorageException.Kind;
+import dev.mqttdq.store.Totals;
+import dev.mqttdq.store.disk.CompactionPlan.Fill;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A log in one directory. Writes block the partition's thread and return completed futures. */
+final class DiskLog implements PartitionLog {
+
+    private static final long SMALLEST_SEGMENT_BYTES = 128 * 1024;
+
+    /** A full partition has at least this many segments, so that disk use follows the backlog closely. */
+    private static final int LEAST_SEGMENTS = 8;
+
+    /** A consumed active segment is deleted once it exceeds this size or half a segment. */
+    private static final long KEPT_TAIL_BYTES = 1024 * 1024;
+
+    /** Bounds one compaction step, during which appends wait. */
+    private static final long COMPACTED_BYTES = 8L * 1024 * 1024;
+
+    private final PartitionDirectory directory;
+    private final InstantSource clock;
+    private final DirectoryLock lock;
+    private final PartitionRecovery recovery;
+    private final SettledStore settledStore;
+    private final SettledOffsets settled;
+    private final Segments segments;
+    private PartitionSettings settings;
+    private long checkpointedEnd;
+    private boolean compactionDue = true;
+
+    DiskLog(PartitionDirectory directory, PartitionSettings settings, InstantSource clock, Set<Path> inUse) {
+        this.directory = directory;
+        this.settings = settings;
+        this.clock = clock;
+        recovery = new PartitionRecovery(directory, clock);
+        settledStore = new SettledStore(directory);
+        directory.mark().claim(any -> true);
+        lock = DirectoryLock.acquire(directory.path(), inUse);
+        try {
+            SettledStore.State state = recovery.settled(settledStore);
+            checkpointedEnd = state.endOffset();
+            settled = state.settled();
+            segments = recovery.segments(checkpointedEnd);
+        } catch (RuntimeException | OutOfMemoryError e) {
+            lock.close();
+            throw e;
+        }
+    }
+
+    @Override
+    public SettledOffsets settled() {
+        return settled;
+    }
+
+    @Override
+    public long endOffset() {
+        return segments.endOffset();
+    }
+
+    @Override
+    public Totals totals() {
+        return segments.totals();
+    }
+
+    @Override
+    public long storedBytes() {
+        return segments.fileBytes() + settledStore.fileBytes() + recovery.asideBytes();
+    }
+
+    @Override
+    public long lostRecords() {
+        return recovery.lost();
+    }
+
+    @Override
+    public @Nullable String problem() {
+        return recovery.problem();
+    }
+
+    @Override
+    public long maxBatchBytes() {
+        return segmentBytes() / 4;
+    }
+
+    private long segmentBytes() {
+        return Math.max(
+                SMALLEST_SEGMENT_BYTES, Math.min(settings.segmentBytes(), settings.maxTotalBytes() / LEAST_SEGMENTS));
+    }
+
+    private long keptTailBytes() {
+        return Math.min(KEPT_TAIL_BYTES, segmentBytes() / 2);
+    }
+
+    @Override
+    public void reconfigure(PartitionSettings next) {
+        settings = next;
+        compactionDue = true;
+    }
+
+    @Override
+    public CompletableFuture<int[]> append(List<Append> batch) {
+        return CompletableFuture.completedFuture(
+                segments.append(batch, clock.millis(), segmentBytes(), settings.syncAlways()));
+    }
+
+    @Override
+    public Read read(long offset) {
+        try {
+            Block block = segments.blockFrom(offset);
+            if (block != null && block.contains(offset)) {
+                return new Intact(block.record(offset));
+            }
+            return new Lost(offset, block == null ? segments.segmentEnd(offset) : block.firstOffset());
+        } catch (StorageException e) {
+            if (e.kind() != Kind.CORRUPT) {
+                throw e;
+            }
+            return repair(offset);
+        }
+    }
+
+    /** Records missing from a salvaged segment are reported when they are read. */
+    private Lost repair(long offset) {
+        segments.abandonTail();
+        Segment damaged = segments.segment(offset);
+        long end = segments.segmentEnd(offset);
+        Segment salvaged = recovery.repair(damaged.file(), damaged.firstOffset(), end);
+        segments.replace(damaged, salvaged);
+        return salvaged == null ? new Lost(damaged.firstOffset(), end) : new Lost(offset, offset);
+    }
+
+    @Override
+    public void settle(long offset, int bytes) {
+        settled.add(offset, offset + 1);
+        segments.settle(offset, bytes);
+    }
+
+    @Override
+    public long lose(long from, long to) {
+        long lost = settled.add(from, to);
+        segments.recount(from);
+        recovery.lose(lost);
+        return lost;
+    }
+
+    @Override
+    public CompletableFuture<Void> checkpoint() {
+        writeCheckpoint(settings.syncAlways());
+        return CompletableFuture.completedFuture(null);
+    }
+
+    private void writeCheckpoint(boolean sync) {
+        try {
+            settledStore.write(settled, segments.endOffset(), sync);
+        } catch (StorageException e) {
+            // On a full disk this makes room for the retry.
+            segments.deleteFirstConsumed();
+            throw e;
+        }
+        checkpointedEnd = segments.endOffset();
+        segments.deleteConsumed(keptTailBytes());
+        compactionDue = true;
+    }
+
+    @Override
+    public boolean isCheckpointUrgent() {
+        return segments.hasConsumed(keptTailBytes());
+    }
+
+    @Override
+    public boolean hasGrown() {
+        return checkpointedEnd < segments.endOffset();
+    }
+
+    /** A plain bridge settles almost in order, so deleting whole segments is enough. */
+    @Override
+    public boolean isReclaimDue() {
+        return compactionDue && settings.use() != PartitionSettings.Use.BRIDGE;
+    }
+
+    @Override
+    public void reclaim(LiveRecords live) {
+        segments.sealSparseTail(segmentBytes() / 4);
+        Fill sparse = CompactionPlan.choose(segments.fills(), Math.min(COMPACTED_BYTES, directory.room(true)));
+        if (sparse == null) {
+            compactionDue = false;
+            return;
+        }
+        directory.requireRoom(sparse.rewrittenFileBytes(), true);
+        Path file = directory.rewriting(sparse.from(), sparse.to());
+        try (SegmentWriter target = new SegmentWriter(file, directory.medium(), sparse.from(), clock.millis())) {
+            live.read(sparse.from(), sparse.to(), target::add);
+            Segment rewritten = target.finish();
+            // After a crash, the records that the new file omits must not look lost.
+            writeCheckpoint(true);
+            if (rewritten != null) {
+                segments.replace(sparse.from(), sparse.to(), rewritten);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            segments.close();
+        } finally {
+            settledStore.close();
+            lock.close();
+        }
+    }
+}

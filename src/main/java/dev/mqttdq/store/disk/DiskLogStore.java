@@ -1,0 +1,79 @@
+package dev.mqttdq.store.disk;
+
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.LogStore;
+import dev.mqttdq.store.PartitionLog;
+import dev.mqttdq.store.PartitionSettings;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+
+/** Stores each log in a directory. A process needs exactly one, because it tracks the locked directories. */
+public final class DiskLogStore implements LogStore {
+
+    private final InstantSource clock;
+    private final Disk medium;
+    private final Set<Path> inUse = ConcurrentHashMap.newKeySet();
+
+    /** @param clock timestamps blocks and quarantined files */
+    public DiskLogStore(InstantSource clock) {
+        this(clock, Disk.DISK);
+    }
+
+    DiskLogStore(InstantSource clock, Disk medium) {
+        this.clock = clock;
+        this.medium = medium;
+    }
+
+    public static LogId id(Path directory) {
+        return new LogId(directory.toAbsolutePath().toString());
+    }
+
+    static Path directory(LogId id) {
+        return Path.of(id.location());
+    }
+
+    @Override
+    public PartitionLog open(LogId id, PartitionSettings settings, Executor owner) {
+        return new DiskLog(new PartitionDirectory(directory(id), medium), settings, clock, inUse);
+    }
+
+    @Override
+    public boolean exists(LogId id) {
+        return Files.isDirectory(directory(id));
+    }
+
+    @Override
+    public void delete(LogId id) {
+        deletePartition(directory(id));
+    }
+
+    /**
+     * Deletes a partition that this process has closed, if it is there: every file that a partition has, and the directory where
+     * nothing else lies in it. An end in between brings back nothing that has ended.
+     *
+     * @throws StorageException of kind LOCKED where another process has it open or it is no partition, of kind NEWER where only a
+     *     later version knows its files
+     */
+    static void deletePartition(Path partition) {
+        PartitionDirectory directory = new PartitionDirectory(partition, Disk.DISK);
+        if (Files.notExists(partition)) {
+            return;
+        }
+        directory.mark().requireNobodyElse();
+        try (DirectoryLock held = DirectoryLock.acquire(partition, ConcurrentHashMap.newKeySet())) {
+            // By name, so that the segments go before the record of what has ended in them.
+            directory.files().forEach(PartitionDirectory::delete);
+        }
+        directory.mark().remove();
+    }
+
+    /** Whether a directory is a partition by its mark, or by all that lies in it. */
+    static boolean isPartition(Path directory) {
+        PartitionDirectory files = new PartitionDirectory(directory, Disk.DISK);
+        return files.mark().isSet() || files.files().containsAll(files.mark().content());
+    }
+}

@@ -1,0 +1,244 @@
+package dev.mqttdq.store.disk;
+
+import dev.mqttdq.file.WholeFile;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.StorageException.Kind;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The files of a partition by name.
+ *
+ * <pre>
+ * &lt;base_dir&gt;/&lt;bridge&gt;/&lt;index&gt;/
+ *   mqttdq.mark                  {@link DirectoryMarker}
+ *   lock                          held while the queue is open
+ *   0000000000000000000.seg       {@link Segment}s, named by the first offset they may hold
+ *   0000000000000000000-0000000000000034816.seg
+ *                                 what is left of all segments of these offsets, in their place
+ *   *.seg.rewriting               such a one before it takes their place
+ *   journal                       {@link Journal}
+ *   settled                       {@link SettledStore}
+ *   *.seg.salvaged                what a damaged segment still held, about to replace it
+ *   *.corrupt-&lt;time&gt;              damaged files, kept for a person to look at
+ * </pre>
+ *
+ * Files of other names are left alone, always. Not thread-safe; owned by the partition's thread.
+ */
+final class PartitionDirectory {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionDirectory.class);
+
+    private static final Pattern SEGMENT = Pattern.compile("[0-8]\\d{18}(-[0-8]\\d{18})?\\.seg");
+    private static final String REWRITING = ".rewriting";
+    private static final String SALVAGED = ".salvaged";
+    private static final String CORRUPT = ".corrupt-";
+    private static final Pattern OWN =
+            Pattern.compile(DirectoryLock.FILE + "|(" + Journal.FILE + "|" + SettledStore.FILE + "|" + SEGMENT + ")(\\"
+                    + WholeFile.FRESH + "|\\" + REWRITING + "|\\" + SALVAGED + "|\\" + CORRUPT + "[\\d-]+)?");
+
+    private final Path directory;
+    private final Disk medium;
+
+    /**
+     * A segment by its name.
+     *
+     * @param firstOffset the first offset that it may hold
+     * @param coversTo where it took the place of others: the offset behind theirs; {@code firstOffset} for any other
+     */
+    record SegmentFile(Path path, long firstOffset, long coversTo) {
+
+        private static SegmentFile of(Path path) {
+            String[] offsets = path.getFileName().toString().replace(".seg", "").split("-", 2);
+            long first = Long.parseLong(offsets[0]);
+            return new SegmentFile(path, first, offsets.length == 1 ? first : Long.parseLong(offsets[1]));
+        }
+
+        /** Whether it holds what was left of others, and so may have gaps. */
+        boolean isRewritten() {
+            return coversTo > firstOffset;
+        }
+    }
+
+    PartitionDirectory(Path directory, Disk medium) {
+        this.directory = directory;
+        this.medium = medium;
+    }
+
+    DirectoryMarker mark() {
+        return new DirectoryMarker(directory, "a partition", medium);
+    }
+
+    /** All files but the mark, by name. */
+    List<Path> files() {
+        return list(name -> OWN.matcher(name).matches());
+    }
+
+    Path path() {
+        return directory;
+    }
+
+    Disk medium() {
+        return medium;
+    }
+
+    Path journal() {
+        return directory.resolve(Journal.FILE);
+    }
+
+    Path segment(long firstOffset) {
+        return directory.resolve("%019d.seg".formatted(firstOffset));
+    }
+
+    Path segment(long from, long to) {
+        return directory.resolve("%019d-%019d.seg".formatted(from, to));
+    }
+
+    Path rewriting(long from, long to) {
+        Path segment = segment(from, to);
+        return segment.resolveSibling(segment.getFileName() + REWRITING);
+    }
+
+    Path salvaged(Path segment) {
+        return segment.resolveSibling(segment.getFileName() + SALVAGED);
+    }
+
+    /**
+     * All segments by the first offset they may hold; what a salvage or a rewriting that was cut short has left is put in
+     * order before.
+     */
+    NavigableMap<Long, SegmentFile> segments() {
+        finishSalvages();
+        list(name -> name.endsWith(REWRITING)).forEach(PartitionDirectory::delete);
+        NavigableMap<Long, SegmentFile> segments = new TreeMap<>();
+        long coveredTo = 0;
+        // Each before those whose place it has taken: by first offset, and of the same one the widest first.
+        List<SegmentFile> files = list(name -> SEGMENT.matcher(name).matches()).stream()
+                .map(SegmentFile::of)
+                .sorted(Comparator.comparingLong(SegmentFile::firstOffset)
+                        .thenComparing(SegmentFile::coversTo, Comparator.reverseOrder()))
+                .toList();
+        for (SegmentFile file : files) {
+            if (file.firstOffset() < coveredTo) {
+                delete(file.path());
+            } else {
+                segments.put(file.firstOffset(), file);
+                coveredTo = file.coversTo();
+            }
+        }
+        return segments;
+    }
+
+    private void finishSalvages() {
+        for (Path left : list(name -> name.endsWith(SALVAGED))) {
+            String name = left.getFileName().toString();
+            Path segment = directory.resolve(name.substring(0, name.length() - SALVAGED.length()));
+            if (Files.exists(segment)) {
+                delete(left);
+            } else {
+                move(left, segment);
+            }
+        }
+    }
+
+    Path keepAside(Path damaged, long millis) {
+        Path aside = damaged.resolveSibling(damaged.getFileName() + CORRUPT + millis);
+        for (int i = 1; Files.exists(aside); i++) {
+            aside = damaged.resolveSibling(damaged.getFileName() + CORRUPT + millis + "-" + i);
+        }
+        move(damaged, aside);
+        return aside;
+    }
+
+    long asideBytes() {
+        return list(name -> name.contains(CORRUPT)).stream()
+                .mapToLong(PartitionDirectory::size)
+                .sum();
+    }
+
+    /** Makes new, renamed and deleted files outlive a power failure. */
+    void sync() {
+        try {
+            WholeFile.sync(directory);
+        } catch (IOException e) {
+            throw DiskErrors.of("cannot sync", directory, e);
+        }
+    }
+
+    /**
+     * Bytes that may be written beside the reserve.
+     *
+     * @param compacting whether that frees more than it takes, and so may use half of the reserve
+     */
+    long room(boolean compacting) {
+        long reserve = medium.reserveBytes(directory);
+        return medium.usableBytes(directory) - (compacting ? reserve / 2 : reserve);
+    }
+
+    /** @throws StorageException of kind FULL where there is no {@link #room} for so many bytes */
+    void requireRoom(long bytes, boolean compacting) {
+        // Asked for each group, and one question to the disk is enough where there is plenty.
+        if (medium.usableBytes(directory) - Disk.RESERVE_BYTES < bytes && room(compacting) < bytes) {
+            throw new StorageException(
+                    Kind.FULL,
+                    "the disk of " + directory + " is full: " + medium.usableBytes(directory)
+                            + " bytes are left, of which " + medium.reserveBytes(directory) + " are a reserve");
+        }
+    }
+
+    static void delete(Path file) {
+        DiskErrors.wrapping("cannot delete", file, () -> Files.deleteIfExists(file));
+    }
+
+    /** Renames a file, in the place of any other of that name. */
+    static void move(Path file, Path target) {
+        DiskErrors.wrapping("cannot rename", file, () -> Files.move(file, target, StandardCopyOption.ATOMIC_MOVE));
+    }
+
+    /** All that a file holds; null where there is none. */
+    static byte @Nullable [] read(Path file) {
+        // Not where it is hidden from us.
+        return Files.notExists(file) ? null : DiskErrors.wrapping("cannot read", file, () -> Files.readAllBytes(file));
+    }
+
+    /** Closes a file of which all that counts is forced to the device, or given up: so a failure changes nothing. */
+    static void release(Path file, FileChannel channel) {
+        try {
+            channel.close();
+        } catch (IOException e) {
+            LOG.debug("{} was not closed", file, e);
+        }
+    }
+
+    static long size(Path file) {
+        return DiskErrors.wrapping("cannot measure", file, () -> Files.size(file));
+    }
+
+    private List<Path> list(Predicate<String> wanted) {
+        return list(directory, wanted);
+    }
+
+    /** By name. */
+    static List<Path> list(Path directory, Predicate<String> wanted) {
+        return DiskErrors.wrapping("cannot list", directory, () -> {
+            try (Stream<Path> all = Files.list(directory)) {
+                return all.filter(file -> wanted.test(file.getFileName().toString()))
+                        .sorted()
+                        .toList();
+            }
+        });
+    }
+}

@@ -1,0 +1,295 @@
+package dev.mqttdq.store.disk;
+
+import dev.mqttdq.store.Block;
+import dev.mqttdq.store.SettledOffsets;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.StorageException.Kind;
+import dev.mqttdq.store.StoredRecord;
+import dev.mqttdq.store.disk.PartitionDirectory.SegmentFile;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes sense of the files of a partition: what is readable is taken over, what is damaged is salvaged and kept aside, what
+ * is missing is told. Reads the first and the last entry of each segment, and no others unless one is damaged.
+ *
+ * <p>What ought to be there is known from the names of the files, each of which is an offset, and from the end that
+ * {@link SettledStore} recorded last. Messages after that, in a last file that is cut so cleanly that nothing of the cut is
+ * to be seen, are missing without being missed.
+ */
+final class PartitionRecovery {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionRecovery.class);
+
+    private final PartitionDirectory directory;
+    private final InstantSource clock;
+    private SettledOffsets settled = new SettledOffsets(0);
+    private boolean settledKnown;
+    private long lost;
+    private long asideBytes;
+    /** What the last segment may lack, until it is open. */
+    private @Nullable Block journal;
+
+    private @Nullable String problem;
+
+    PartitionRecovery(PartitionDirectory directory, InstantSource clock) {
+        this.directory = directory;
+        this.clock = clock;
+    }
+
+    long asideBytes() {
+        return asideBytes;
+    }
+
+    /** How many messages were found to be missing so far. */
+    long lost() {
+        return lost;
+    }
+
+    @Nullable
+    String problem() {
+        return lost == 0 ? problem : lost + " messages are lost" + (problem == null ? "" : ": " + problem);
+    }
+
+    /** What ended, as recorded. */
+    SettledStore.State settled(SettledStore store) {
+        SettledStore.State state;
+        try {
+            state = store.read();
+        } catch (StorageException e) {
+            requireCorrupt(e);
+            state = SettledStore.State.unknown();
+            report(e.getMessage() + "; messages that ended may be sent again", store.file());
+        }
+        settled = state.settled();
+        settledKnown = state.last();
+        return state;
+    }
+
+    /**
+     * Opens all segments; what is missing is added to what has ended.
+     *
+     * @param recordedEnd an offset that the partition had reached
+     */
+    Segments segments(long recordedEnd) {
+        Segments segments = new Segments(directory, settled);
+        asideBytes = directory.asideBytes();
+        NavigableMap<Long, SegmentFile> files = directory.segments();
+        Block open = findOpen(files);
+        TreeSet<Long> starts = new TreeSet<>(files.keySet());
+        if (open != null) {
+            starts.add(open.firstOffset());
+        }
+        if (!starts.isEmpty()) {
+            passOver(settled.low(), starts.first());
+        }
+        long end = settled.low();
+        for (SegmentFile file : files.values()) {
+            miss(end, file.firstOffset());
+            end = open(file, starts.higher(file.firstOffset()), recordedEnd, segments);
+        }
+        journal = null;
+        if (open != null) {
+            miss(end, open.firstOffset());
+            segments.adopt(open);
+            end = open.endOffset();
+        }
+        miss(end, recordedEnd);
+        segments.continueAt(Math.max(end, recordedEnd));
+        return segments;
+    }
+
+    /**
+     * What the journal holds and no file; null for nothing. Where the last file should have it and is damaged, its salvage
+     * takes it from {@link #journal}.
+     */
+    private @Nullable Block findOpen(NavigableMap<Long, SegmentFile> files) {
+        Block left = Journal.read(directory.journal());
+        SegmentFile last = files.isEmpty() ? null : files.lastEntry().getValue();
+        // A file for what comes later is begun when all before is in files.
+        if (left == null
+                || left.endOffset() <= settled.low()
+                || (last != null && last.coversTo() > left.firstOffset())) {
+            return null;
+        }
+        if (last == null || last.isRewritten()) {
+            return left;
+        }
+        Segment segment = openOrNull(last, Long.MAX_VALUE);
+        if (segment != null && !segment.isEmpty() && segment.endOffset() <= left.firstOffset()) {
+            return left;
+        }
+        journal = segment != null && !segment.isEmpty() && holds(segment, left) ? null : left;
+        return null;
+    }
+
+    /** Whether a segment has all records of a block; a failure of power can leave an index without them. */
+    private static boolean holds(Segment segment, Block left) {
+        Map<Long, StoredRecord> intact = new HashMap<>();
+        try {
+            Block same = segment.blockFrom(left.firstOffset());
+            if (same != null) {
+                same.collectIntact(left.firstOffset(), left.endOffset(), intact);
+            }
+        } catch (StorageException e) {
+            requireCorrupt(e);
+        } finally {
+            segment.close();
+        }
+        return intact.size() == left.count();
+    }
+
+    /** Takes over a segment, as it is or as it can be saved, and tells where it ends. */
+    private long open(SegmentFile named, @Nullable Long next, long recordedEnd, Segments segments) {
+        long first = named.firstOffset();
+        long limit = next == null ? Long.MAX_VALUE : next;
+        long expected = next == null ? Math.max(first, recordedEnd) : next;
+        boolean lacksJournal = next == null && journal != null;
+        Segment segment = lacksJournal ? null : openOrNull(named, limit);
+        if (lacksJournal || (segment != null && segment.isEmpty())) {
+            segment = clean(named.path(), first, limit, expected);
+        } else if (segment == null
+                || isMissing(first, segment.presentFrom())
+                || isMissing(segment.endOffset(), expected)) {
+            segment = repair(named.path(), first, limit);
+        }
+        if (segment != null) {
+            try {
+                adopt(named, segment, segments);
+            } catch (StorageException e) {
+                requireCorrupt(e);
+                segment = repair(named.path(), first, limit);
+                if (segment != null) {
+                    adopt(named, segment, segments);
+                }
+            }
+        }
+        long end = segment == null ? first : segment.endOffset();
+        miss(end, named.coversTo());
+        return Math.max(end, named.coversTo());
+    }
+
+    private @Nullable Segment openOrNull(SegmentFile named, long limit) {
+        try {
+            Segment segment = Segment.open(named.path(), directory.medium(), named.firstOffset());
+            segment.cutAt(limit);
+            return segment;
+        } catch (StorageException e) {
+            requireCorrupt(e);
+            return null;
+        }
+    }
+
+    private void adopt(SegmentFile named, Segment segment, Segments segments) {
+        try {
+            miss(segment.firstOffset(), segment.presentFrom());
+            if (named.isRewritten() && !settledKnown) {
+                // What is missing inside of it had ended, as far as anybody can tell.
+                segment.gaps().forEach(settled::add);
+            }
+            segments.adopt(segment);
+        } finally {
+            segment.close();
+        }
+    }
+
+    private static void requireCorrupt(StorageException e) {
+        if (e.kind() != Kind.CORRUPT) {
+            throw e;
+        }
+        LOG.warn("{}", e.getMessage());
+    }
+
+    private boolean isMissing(long from, long to) {
+        return settledKnown && from < to && settled.count(from, to) < to - from;
+    }
+
+    /**
+     * Saves what can be read of a damaged segment and keeps the file aside.
+     *
+     * @return the segment that is in its place now, closed; null where nothing could be read
+     */
+    @Nullable
+    Segment repair(Path file, long first, long limit) {
+        return replace(file, salvage(file, first, limit));
+    }
+
+    /**
+     * A crash while a group is written can leave a file without an index, or with an old one. That is no damage, unless
+     * something is missing of what was written before.
+     */
+    private @Nullable Segment clean(Path file, long first, long limit, long expected) {
+        Segment saved = salvage(file, first, limit);
+        if (isMissing(saved == null ? first : saved.endOffset(), expected) || saved != null && hasLost(saved)) {
+            return replace(file, saved);
+        }
+        if (saved == null) {
+            PartitionDirectory.delete(file);
+        } else {
+            LOG.warn("the last write to {} was cut short", file);
+            saved.moveTo(file);
+            directory.sync();
+        }
+        return saved;
+    }
+
+    private boolean hasLost(Segment saved) {
+        return saved.gaps().entrySet().stream().anyMatch(gap -> isMissing(gap.getKey(), gap.getValue()));
+    }
+
+    private @Nullable Segment salvage(Path file, long first, long limit) {
+        Path saved = directory.salvaged(file);
+        try (SegmentWriter target = new SegmentWriter(saved, directory.medium(), first, clock.millis())) {
+            SegmentSalvage.copy(file, first, limit, journal, target);
+            return target.finish() == null ? null : Segment.open(saved, directory.medium(), first);
+        }
+    }
+
+    private @Nullable Segment replace(Path file, @Nullable Segment saved) {
+        report("segment " + file + " was damaged", file);
+        if (saved != null) {
+            saved.moveTo(file);
+        }
+        directory.sync();
+        return saved;
+    }
+
+    /** Files of which nothing is left go before the record of it is written where the disk is too full for that. */
+    private void passOver(long from, long to) {
+        long passed = settled.add(from, to);
+        if (passed > 0) {
+            LOG.info("{} messages of {} ended without a record of it", passed, directory.path());
+        }
+    }
+
+    /** What is in no file is lost, unless nothing tells whether it had ended. */
+    private void miss(long from, long to) {
+        if (settledKnown) {
+            lose(settled.add(from, to));
+        } else {
+            passOver(from, to);
+        }
+    }
+
+    void lose(long count) {
+        if (count > 0) {
+            lost += count;
+            LOG.error("{} messages of {} are lost", count, directory.path());
+        }
+    }
+
+    /** Keeps a damaged file aside and tells of it. */
+    private void report(String what, Path damaged) {
+        Path aside = directory.keepAside(damaged, clock.millis());
+        asideBytes = directory.asideBytes();
+        problem = what + "; the file is kept as " + aside.getFileName();
+        LOG.error("{}", problem);
+    }
+}

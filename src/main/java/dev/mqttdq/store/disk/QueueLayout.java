@@ -1,0 +1,258 @@
+package dev.mqttdq.store.disk;
+
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.VersionedProperties;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Which directories the partitions of one bridge lie in.
+ *
+ * <pre>
+ * &lt;base_dir&gt;/&lt;bridge&gt;/mqttdq.mark             {@link DirectoryMarker}, with the name of the bridge
+ *                     /layout.properties      partitions = n, generation = g
+ *                     /0 … /n-1               the present partitions
+ *                     /surplus-&lt;g&gt;-&lt;i&gt;        partition i of an earlier generation g
+ *                     /dead                   what the remote did not take
+ * </pre>
+ *
+ * <p>When {@code buffer_pool_size} changes, a topic may belong to another partition than its queued messages. So the old
+ * partitions are set aside as a generation of their own, new messages go to new ones, and whoever publishes empties the
+ * generations one after the other. That keeps the order of each topic, and survives a crash at any step: the layout file
+ * is written last, and until then the same step is done again.
+ *
+ * <p>Not thread-safe; no partition may be open while {@link #prepare} runs.
+ */
+final class QueueLayout {
+
+    private static final String FILE = "layout.properties";
+    private static final int VERSION = 1;
+    private static final String PRESENT = "\\d{1,9}";
+    private static final String SURPLUS = "surplus-\\d{1,9}-\\d{1,9}";
+    private static final String DEAD = "dead";
+    /** There is room before it for what a bridge takes over. */
+    private static final String FIRST_GENERATION = "1000";
+
+    private static final String ALL = PRESENT + "|" + SURPLUS + "|" + DEAD;
+
+    private final Path directory;
+    private final DirectoryMarker mark;
+
+    /** @param directory of the bridge, which has its name */
+    QueueLayout(Path directory) {
+        this.directory = directory;
+        this.mark = new DirectoryMarker(directory, "bridge " + directory.getFileName());
+    }
+
+    private static boolean isOwn(Path child) {
+        String name = child.getFileName().toString();
+        return Files.isDirectory(child) ? DiskLogStore.isPartition(child) && name.matches(ALL) : name.startsWith(FILE);
+    }
+
+    /** Where the partition for dead letters lies, if there is one. */
+    Path deadLetters() {
+        return directory.resolve(DEAD);
+    }
+
+    /**
+     * Takes over the queue of a bridge that has this name now, if there is one. Where this name has one already, what waited under
+     * the other goes first. A crash in between leaves the rest to the next attempt.
+     *
+     * @param former directory of the queue
+     * @throws StorageException where something of it stays there
+     */
+    void adopt(Path former) {
+        QueueLayout old = new QueueLayout(former);
+        try {
+            if (Files.notExists(directory)) {
+                Files.createDirectories(directory.toAbsolutePath().getParent());
+                Files.move(former, directory, StandardCopyOption.ATOMIC_MOVE);
+            }
+            mark.takeOver(old.mark);
+            if (old.exists()) {
+                old.moveInto(this);
+            }
+        } catch (IOException e) {
+            throw DiskErrors.of("cannot take over " + former + " as", directory, e);
+        }
+    }
+
+    /** The newest first, so that a crash leaves older ones, whose place is before those that have moved. */
+    private void moveInto(QueueLayout other) throws IOException {
+        List<List<Path>> generations = new ArrayList<>(surplus());
+        generations.add(children(PRESENT));
+        Collections.reverse(generations);
+        generations.removeIf(List::isEmpty);
+        if (other.oldestGeneration() < generations.size()) {
+            other.renumber(generations.size());
+        }
+        int number = other.oldestGeneration();
+        for (List<Path> partitions : generations) {
+            number--;
+            for (Path partition : partitions) {
+                String index = partition.getFileName().toString().replaceFirst(".*-", "");
+                Files.move(
+                        partition,
+                        other.directory.resolve("surplus-" + number + "-" + index),
+                        StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+        if (Files.exists(deadLetters()) && Files.notExists(other.deadLetters())) {
+            Files.move(deadLetters(), other.deadLetters(), StandardCopyOption.ATOMIC_MOVE);
+        }
+        if (Files.notExists(deadLetters())) {
+            purge();
+        }
+    }
+
+    /** Makes room before generation 1, where disk format 1 starts. Newest first, so that a crash keeps the order. */
+    private void renumber(int room) throws IOException {
+        int shift = generation(read()) + room;
+        write(partitions(), generation(read()) + shift);
+        List<List<Path>> generations = new ArrayList<>(surplus());
+        Collections.reverse(generations);
+        for (List<Path> partitions : generations) {
+            for (Path partition : partitions) {
+                String name = "surplus-" + (number(partition, 1) + shift) + "-" + number(partition, 2);
+                Files.move(partition, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+    }
+
+    private int oldestGeneration() throws IOException {
+        return children(SURPLUS).stream()
+                .mapToInt(path -> number(path, 1))
+                .min()
+                .orElse(generation(read()));
+    }
+
+    private static int generation(Properties layout) {
+        return Integer.parseInt(layout.getProperty("generation", FIRST_GENERATION));
+    }
+
+    /** Where partition {@code index} of the present generation lies. */
+    Path partition(int index) {
+        return directory.resolve(Integer.toString(index));
+    }
+
+    /**
+     * Makes the directory the bridge's, and the present generation one of so many partitions.
+     *
+     * @throws StorageException where the directory cannot be had or written to
+     */
+    void prepare(int partitions) {
+        // Disk format 1 tolerated foreign files beside a queue.
+        boolean stored = exists();
+        mark.claim(child -> stored || isOwn(child));
+        try {
+            Properties layout = read();
+            int generation = generation(layout);
+            if (Integer.toString(partitions).equals(layout.getProperty("partitions"))) {
+                return;
+            }
+            if (setAside(generation)) {
+                generation++;
+            }
+            write(partitions, generation);
+        } catch (IOException e) {
+            throw DiskErrors.of("cannot lay out", directory, e);
+        }
+    }
+
+    private boolean setAside(int generation) throws IOException {
+        List<Path> present = children(PRESENT);
+        for (Path partition : present) {
+            Path target = directory.resolve("surplus-" + generation + "-" + partition.getFileName());
+            Files.move(partition, target, StandardCopyOption.ATOMIC_MOVE);
+        }
+        return !present.isEmpty();
+    }
+
+    /** The partitions of earlier generations, the oldest first, each by index. */
+    List<List<Path>> surplus() {
+        try {
+            TreeMap<Integer, List<Path>> byGeneration = children(SURPLUS).stream()
+                    .sorted(Comparator.comparingInt(path -> number(path, 2)))
+                    .collect(Collectors.groupingBy(path -> number(path, 1), TreeMap::new, Collectors.toList()));
+            return List.copyOf(byGeneration.values());
+        } catch (IOException e) {
+            throw DiskErrors.of("cannot read", directory, e);
+        }
+    }
+
+    /** All directories of present partitions, for as many as there are to be. */
+    List<Path> present(int partitions) {
+        return IntStream.range(0, partitions).mapToObj(this::partition).toList();
+    }
+
+    /** Whether there is a queue of this bridge; not so where the directory is somebody else's. */
+    boolean exists() {
+        // Disk format 1 has no marker files.
+        return mark.isSet()
+                || mark.isMissing() && Files.isRegularFile(directory.resolve(FILE)) && read().containsKey("partitions");
+    }
+
+    /** The partition count of the current generation. */
+    int partitions() {
+        return Integer.parseInt(read().getProperty("partitions", "1"));
+    }
+
+    private Properties read() {
+        return VersionedProperties.read(new DiskCatalog(directory), FILE, VERSION)
+                .properties();
+    }
+
+    /**
+     * Deletes the queue with all messages in it, if there is one, and the directory where nothing else lies in it.
+     *
+     * @throws StorageException where something of it stays; to be tried again
+     */
+    void purge() {
+        if (!exists()) {
+            if (mark.content().isEmpty()) {
+                return;
+            }
+            throw new StorageException(
+                    StorageException.Kind.LOCKED,
+                    directory + " is left as it is: it has no mark that says that it holds the queue of this bridge");
+        }
+        try {
+            children(ALL).stream().filter(DiskLogStore::isPartition).forEach(DiskLogStore::deletePartition);
+            Files.deleteIfExists(directory.resolve(FILE + ".new"));
+            Files.deleteIfExists(directory.resolve(FILE));
+        } catch (IOException e) {
+            throw DiskErrors.of("cannot purge", directory, e);
+        }
+        mark.remove();
+    }
+
+    private static int number(Path surplus, int position) {
+        return Integer.parseInt(surplus.getFileName().toString().split("-", 3)[position]);
+    }
+
+    private List<Path> children(String names) throws IOException {
+        try (Stream<Path> children = Files.list(directory)) {
+            return children.filter(child -> child.getFileName().toString().matches(names))
+                    .filter(Files::isDirectory)
+                    .toList();
+        }
+    }
+
+    private void write(int partitions, int generation) {
+        Properties layout = new Properties();
+        layout.setProperty("partitions", Integer.toString(partitions));
+        layout.setProperty("generation", Integer.toString(generation));
+        new VersionedProperties(VERSION, layout).write(new DiskCatalog(directory), FILE);
+    }
+}

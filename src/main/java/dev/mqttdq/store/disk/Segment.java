@@ -1,0 +1,387 @@
+package dev.mqttdq.store.disk;
+
+import dev.mqttdq.store.Block;
+import dev.mqttdq.store.SettledOffsets;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.Totals;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.h2.mvstore.DataUtils;
+import org.h2.mvstore.MVMap;
+import org.h2.mvstore.MVStore;
+import org.h2.mvstore.type.LongDataType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One segment file: an MVStore with a single map that only grows.
+ *
+ * <pre>
+ * file  &lt;first offset, 19 digits&gt;.seg
+ * map   "blocks"
+ *         2 * f      block whose first record has offset f
+ *         2 * f + 1  end mark, where that block was the last of a commit: an empty block at the next offset and position
+ * </pre>
+ *
+ * The last entry is always an end mark, so where a segment ends is known without reading a block. The mark also keeps
+ * MVStore from writing a block again: it takes the place of the block as the last entry, and with it the page that the next
+ * entry changes. In a file that took the place of others, offsets of the blocks need not follow each other.
+ *
+ * <p>MVStore looks for its newest chunk from the chunk that its header names, along a chain that a later write, cut short by
+ * a crash, may have broken by then; it goes back to an older one without a word. So here the header is written with every
+ * chunk. It then names the chunk that was written last, or the one that was being written: a file that opens with an older
+ * one than that was cut short, and shows no records until it is salvaged.
+ *
+ * <p>A segment is written by the process that began it and never again after a failure or a restart; then it is only read.
+ * Not thread-safe; owned by the partition's thread.
+ */
+final class Segment {
+
+    private static final String MAP = "blocks";
+    /** What MVStore writes to a new file at once; a file that is no longer never held a record. */
+    private static final int STORE_HEADER_BYTES = 8 * 1024;
+
+    private static final int PAGE_CACHE_MEGABYTES = 1;
+
+    private Path file;
+    private final Disk medium;
+    private final long firstOffset;
+    private long startPosition;
+    private long presentFrom;
+    private long endOffset;
+    private long endPosition;
+    private long fileBytes;
+    private Totals left = Totals.NONE;
+    private boolean writable;
+    private @Nullable MVStore store;
+    private @Nullable MVMap<Long, Block> blocks;
+
+    /** All its records, where there is no file yet. */
+    private @Nullable Block kept;
+
+    private Segment(Path file, Disk medium, long firstOffset, long startPosition) {
+        this.file = file;
+        this.medium = medium;
+        this.firstOffset = firstOffset;
+        this.startPosition = startPosition;
+        this.presentFrom = firstOffset;
+        this.endOffset = firstOffset;
+        this.endPosition = startPosition;
+    }
+
+    /** A segment without a file, for records that only a {@link Journal} holds. */
+    static Segment of(Block first, Path journal, Disk medium) {
+        Segment segment = new Segment(journal, medium, first.firstOffset(), first.startPosition());
+        segment.keep(first);
+        return segment;
+    }
+
+    static Segment create(Path file, Disk medium, long firstOffset, long startPosition) {
+        // In the place of what an earlier attempt may have left; by itself, MVStore would let anybody read it.
+        PartitionDirectory.release(file, DiskErrors.wrapping("cannot create", file, () -> medium.create(file)));
+        Segment segment = new Segment(file, medium, firstOffset, startPosition);
+        segment.writable = true;
+        try {
+            segment.map();
+            segment.fileBytes = PartitionDirectory.size(file);
+            return segment;
+        } catch (RuntimeException | OutOfMemoryError e) {
+            segment.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Looks at a file of an earlier process: its first and last entries are read, and no others. A file without entries, or
+     * whose last write is so incomplete that its index cannot be trusted, is an empty segment.
+     *
+     * @param firstOffset by its name
+     * @throws StorageException of kind CORRUPT where it is no segment, or one of other offsets
+     */
+    static Segment open(Path file, Disk medium, long firstOffset) {
+        Segment segment = new Segment(file, medium, firstOffset, 0);
+        segment.fileBytes = PartitionDirectory.size(file);
+        try {
+            if (segment.fileBytes > STORE_HEADER_BYTES) {
+                segment.look();
+            }
+            return segment;
+        } catch (RuntimeException e) {
+            throw segment.failure("read", e);
+        } finally {
+            segment.close();
+        }
+    }
+
+    private void look() {
+        MVMap<Long, Block> map = map();
+        if (isBehind(map.getStore()) || map.isEmpty()) {
+            return;
+        }
+        Block first = map.get(map.firstKey());
+        Block last = map.get(map.lastKey());
+        if (first == null || last == null || first.firstOffset() < firstOffset) {
+            throw new StorageException(StorageException.Kind.CORRUPT, file + " holds other offsets than it should");
+        }
+        // All that one process writes is of one layout.
+        StorageException newer = first.collectIntact(first.firstOffset(), first.firstOffset() + 1, new HashMap<>());
+        if (newer != null) {
+            throw newer;
+        }
+        startPosition = first.startPosition();
+        presentFrom = first.firstOffset();
+        endOffset = last.endOffset();
+        endPosition = last.endPosition();
+    }
+
+    private static boolean isBehind(MVStore store) {
+        return DataUtils.readHexLong(store.getStoreHeader(), "version", 0) > store.getCurrentVersion();
+    }
+
+    Path file() {
+        return file;
+    }
+
+    long firstOffset() {
+        return firstOffset;
+    }
+
+    boolean isEmpty() {
+        return endOffset == firstOffset;
+    }
+
+    /** The offset of the first record that was found; behind {@link #firstOffset} where records were lost. */
+    long presentFrom() {
+        return presentFrom;
+    }
+
+    long endOffset() {
+        return endOffset;
+    }
+
+    long startPosition() {
+        return startPosition;
+    }
+
+    long endPosition() {
+        return endPosition;
+    }
+
+    /** Bytes of the file, or of what is to get into one. */
+    long fileBytes() {
+        return fileBytes;
+    }
+
+    /** What of it has not ended, as was last noted. */
+    Totals left() {
+        return left;
+    }
+
+    void leave(long messages, long bytes) {
+        long all = endPosition - startPosition;
+        // What the file would shrink to if what has ended could be cut off.
+        long share = all == 0 ? fileBytes : (long) ((double) fileBytes * bytes / all);
+        left = new Totals(messages, bytes, fileBytes, share, messages > 0 ? 1 : 0);
+    }
+
+    /** Finds out what has not ended; reads where records begin. */
+    void count(SettledOffsets settled) {
+        long messages = 0;
+        long bytes = 0;
+        for (long from = settled.next(firstOffset); from < endOffset; ) {
+            long to = Math.min(settled.nextSettled(from), endOffset);
+            messages += to - from;
+            bytes += position(to) - position(from);
+            from = settled.next(to);
+        }
+        leave(messages, bytes);
+    }
+
+    @Nullable
+    Block kept() {
+        return kept;
+    }
+
+    /** Adds records to a segment without a file; {@code longer} is {@link #kept} with them. */
+    void keep(Block longer) {
+        kept = longer;
+        endOffset = longer.endOffset();
+        endPosition = longer.endPosition();
+        fileBytes = longer.encodedBytes();
+    }
+
+    void sync() {
+        access("write", map -> map.getStore().sync());
+    }
+
+    /**
+     * Makes blocks part of the segment: all or none.
+     *
+     * @param sync whether to force them to the device
+     */
+    void append(List<Block> added, boolean sync) {
+        Block last = added.get(added.size() - 1);
+        access("write", map -> {
+            added.forEach(block -> map.put(2 * block.firstOffset(), block));
+            map.put(2 * last.firstOffset() + 1, last.endMark());
+            // Says that the header on disk calls the file closed, for which MVStore writes it anew, without that,
+            // behind the chunk.
+            map.getStore().getStoreHeader().put("clean", 1);
+            map.getStore().commit();
+            if (sync) {
+                map.getStore().sync();
+            }
+        });
+        fileBytes = PartitionDirectory.size(file);
+        endOffset = last.endOffset();
+        endPosition = last.endPosition();
+    }
+
+    /**
+     * The block that holds an offset, or else the next one; null where there is neither.
+     *
+     * @throws StorageException of kind CORRUPT also where the file ends before a record that it was known to hold
+     */
+    @Nullable
+    Block blockFrom(long offset) {
+        if (kept != null) {
+            return kept;
+        }
+        try {
+            MVMap<Long, Block> map = map();
+            Long key = map.floorKey(2 * offset);
+            Block block = key == null ? null : map.get(key & ~1L);
+            if (block != null && block.contains(offset)) {
+                return block;
+            }
+            Long next = map.higherKey(2 * offset);
+            if (next == null && offset < endOffset) {
+                throw new StorageException(StorageException.Kind.CORRUPT, file + " ends before offset " + offset);
+            }
+            return next == null ? null : map.get(next);
+        } catch (RuntimeException e) {
+            throw failure("read", e);
+        }
+    }
+
+    /** The position of a record, or of where the next one begins. */
+    long position(long offset) {
+        Block block = offset >= endOffset ? null : blockFrom(offset);
+        if (block == null) {
+            return endPosition;
+        }
+        return block.contains(offset) ? block.position(offset) : block.startPosition();
+    }
+
+    /** What is not there between the first offset and the last record: the beginning of each gap, to the offset behind it. */
+    Map<Long, Long> gaps() {
+        Map<Long, Long> gaps = new HashMap<>();
+        access("read", map -> {
+            long end = firstOffset;
+            for (Long key = map.firstKey(); key != null; key = map.higherKey(key)) {
+                Block block = map.get(key);
+                if (block != null) {
+                    if (end < block.firstOffset()) {
+                        gaps.put(end, block.firstOffset());
+                    }
+                    end = block.endOffset();
+                }
+            }
+        });
+        return gaps;
+    }
+
+    /** Ignores records from this offset on: they are in the next segment, stored anew after a failure. */
+    void cutAt(long limit) {
+        if (limit < endOffset) {
+            try {
+                endPosition = position(limit);
+                endOffset = limit;
+            } finally {
+                close();
+            }
+        }
+    }
+
+    /** Ends writing: the file gets its final length. Reading goes on. */
+    void seal() {
+        try {
+            access("close", map -> map.getStore().close());
+        } finally {
+            abandon();
+            fileBytes = PartitionDirectory.size(file);
+        }
+    }
+
+    /** Gives up writing after a failure: nothing that is not committed gets into the file. */
+    void abandon() {
+        writable = false;
+        close();
+    }
+
+    /** Frees the file's resources; a later read opens it again. Never throws and never writes. */
+    void close() {
+        if (store != null) {
+            store.closeImmediately();
+            store = null;
+            blocks = null;
+        }
+    }
+
+    /** Gives the file another name, in the place of any other file of that name. */
+    void moveTo(Path target) {
+        close();
+        PartitionDirectory.move(file, target);
+        file = target;
+    }
+
+    void delete() {
+        close();
+        PartitionDirectory.delete(file);
+    }
+
+    private void access(String what, Consumer<MVMap<Long, Block>> action) {
+        try {
+            action.accept(map());
+        } catch (RuntimeException e) {
+            throw failure(what, e);
+        }
+    }
+
+    private MVMap<Long, Block> map() {
+        if (blocks == null) {
+            store = openStore();
+            blocks = store.openMap(
+                    MAP,
+                    new MVMap.Builder<Long, Block>()
+                            .keyType(LongDataType.INSTANCE)
+                            .valueType(new BlockType()));
+        }
+        return blocks;
+    }
+
+    private MVStore openStore() {
+        MVStore.Builder builder = new MVStore.Builder()
+                .fileName(medium.scheme() + file)
+                .autoCommitDisabled()
+                // 0: never commits by itself, however much is unsaved; a group is bounded
+                .autoCommitBufferSize(0)
+                .cacheSize(PAGE_CACHE_MEGABYTES)
+                .cacheConcurrency(1);
+        MVStore opened;
+        try {
+            opened = (writable ? builder : builder.readOnly()).open();
+        } catch (RuntimeException e) {
+            throw DiskErrors.of("cannot open", file, e);
+        }
+        opened.setVersionsToKeep(0);
+        opened.setRetentionTime(0);
+        return opened;
+    }
+
+    private StorageException failure(String what, RuntimeException e) {
+        return e instanceof StorageException known ? known : DiskErrors.of("cannot " + what, file, e);
+    }
+}

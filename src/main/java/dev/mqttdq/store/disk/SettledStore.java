@@ -1,0 +1,186 @@
+package dev.mqttdq.store.disk;
+
+import dev.mqttdq.file.WholeFile;
+import dev.mqttdq.store.Block;
+import dev.mqttdq.store.SettledOffsets;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.StorageException.Kind;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The record on disk of what has ended in a partition. Losing it, or its last writes, only repeats messages.
+ *
+ * <pre>
+ * file  settled, 16 KB or as long as its only state
+ *   states, of which the last counts; then zeros. Each:
+ *     8  magic "mqdqend" and the version, 2
+ *     4  length of the state
+ *     8  an offset that the partition had reached; it may have gone further since
+ *     n  what has ended, as {@link SettledOffsets} draws it
+ *     4  CRC-32C of all of the state before
+ * </pre>
+ *
+ * A state is written over the zeros. Where they are too few, and in a new process, it replaces the file as a
+ * {@link WholeFile}. Not thread-safe; owned by the partition's thread.
+ */
+final class SettledStore {
+
+    static final String FILE = "settled";
+
+    private static final int VERSION = 2;
+    private static final long MAGIC = 0x6d716471656e6400L + VERSION;
+
+    /** Disk format 2 has today's layout under this label. Disk format 1 has one state without a length. */
+    private static final long MAGIC_1 = 0x6d716471656e6401L;
+
+    private static final int HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES;
+    private static final int CRC_BYTES = Integer.BYTES;
+    /** So that most states take one short write, and no new file. */
+    private static final int FILE_BYTES = 16 * 1024;
+
+    private final PartitionDirectory directory;
+    private final Path file;
+    private int fileBytes;
+    /** The file of this process; null where the next state is to make another. */
+    private @Nullable FileChannel channel;
+
+    private int position;
+    private boolean forced;
+
+    SettledStore(PartitionDirectory directory) {
+        this.directory = directory;
+        this.file = directory.path().resolve(FILE);
+    }
+
+    /**
+     * What was written last.
+     *
+     * @param settled what has ended
+     * @param endOffset an offset that the partition had reached
+     * @param last whether there was surely none after it
+     */
+    record State(SettledOffsets settled, long endOffset, boolean last) {
+
+        /** For where nothing tells what has ended. */
+        static State unknown() {
+            return new State(new SettledOffsets(0), 0, false);
+        }
+    }
+
+    Path file() {
+        return file;
+    }
+
+    /** @throws StorageException of kind CORRUPT where the file is damaged, of kind NEWER where a version to come wrote it */
+    State read() {
+        byte[] all = PartitionDirectory.read(file);
+        fileBytes = all == null ? 0 : all.length;
+        return all == null ? State.unknown() : decode(all);
+    }
+
+    private State decode(byte[] all) {
+        ByteBuffer source = ByteBuffer.wrap(all);
+        int end = all.length - CRC_BYTES;
+        // Format 2 has its length where format 1 has the upper half of an offset.
+        if (end >= HEADER_BYTES
+                && source.getLong(0) == MAGIC_1
+                && source.getInt(Long.BYTES) != all.length
+                && source.getInt(end) == Block.crc(all, 0, end)) {
+            return new State(
+                    SettledOffsets.decode(Arrays.copyOfRange(all, 2 * Long.BYTES, end)),
+                    source.getLong(Long.BYTES),
+                    true);
+        }
+        State state = null;
+        while (source.hasRemaining() && source.get(source.position()) != 0) {
+            int start = source.position();
+            int length = source.remaining() < HEADER_BYTES ? 0 : source.getInt(start + Long.BYTES);
+            int crcAt = length - CRC_BYTES;
+            if (crcAt < HEADER_BYTES
+                    || length > source.remaining()
+                    || source.getInt(start + crcAt) != Block.crc(all, start, crcAt)) {
+                return incomplete(state);
+            }
+            if (source.getLong(start) != MAGIC && source.getLong(start) != MAGIC_1) {
+                throw StorageException.newer(file.toString(), VERSION);
+            }
+            long endOffset = source.getLong(start + HEADER_BYTES - Long.BYTES);
+            byte[] ended = Arrays.copyOfRange(all, start + HEADER_BYTES, start + crcAt);
+            state = new State(SettledOffsets.decode(ended), endOffset, true);
+            source.position(start + length);
+        }
+        return state == null ? incomplete(null) : state;
+    }
+
+    /** The last write was cut short, or the file is damaged. */
+    private State incomplete(@Nullable State before) {
+        if (before == null) {
+            throw new StorageException(Kind.CORRUPT, file + " is not what was written");
+        }
+        return new State(before.settled(), before.endOffset(), false);
+    }
+
+    /** Records the state; forced to the device where asked, also as the state of this directory. */
+    void write(SettledOffsets settled, long endOffset, boolean sync) {
+        ByteBuffer state = encode(settled, endOffset);
+        try {
+            FileChannel open = channel;
+            if (open == null || state.limit() > fileBytes - position || (sync && !forced)) {
+                replace(state, sync);
+            } else {
+                add(open, state, sync);
+            }
+        } catch (IOException e) {
+            // Nothing is to follow a state that was cut short.
+            close();
+            throw DiskErrors.of("cannot write", file, e);
+        }
+    }
+
+    private void add(FileChannel open, ByteBuffer state, boolean sync) throws IOException {
+        while (state.hasRemaining()) {
+            position += open.write(state, position);
+        }
+        if (sync) {
+            open.force(false);
+        }
+    }
+
+    private void replace(ByteBuffer state, boolean sync) throws IOException {
+        close();
+        ByteBuffer all =
+                ByteBuffer.allocate(Math.max(FILE_BYTES, state.limit())).put(0, state, 0, state.limit());
+        WholeFile.replace(file, all, sync, directory.medium()::create);
+        if (sync) {
+            directory.sync();
+        }
+        fileBytes = all.capacity();
+        position = state.limit();
+        forced = sync;
+        channel = directory.medium().open(file);
+    }
+
+    private static ByteBuffer encode(SettledOffsets settled, long endOffset) {
+        byte[] ended = settled.encode();
+        int crcAt = HEADER_BYTES + ended.length;
+        ByteBuffer all = ByteBuffer.allocate(crcAt + CRC_BYTES);
+        all.putLong(MAGIC).putInt(all.limit()).putLong(endOffset).put(ended);
+        return all.putInt(Block.crc(all.array(), 0, crcAt)).flip();
+    }
+
+    void close() {
+        if (channel != null) {
+            PartitionDirectory.release(file, channel);
+            channel = null;
+        }
+    }
+
+    long fileBytes() {
+        return fileBytes;
+    }
+}
