@@ -1,4 +1,4 @@
-# Prometheus alerting rules; docs/monitoring.md says what to do about each.
+# Prometheus alerting rules. Runbook: docs/operations/alerts.md
 groups:
   - name: mqtt-dq
     rules:

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Turns the status messages of many sites into metrics, for a place where Prometheus can fetch them but cannot reach the sites.
-# Wants mosquitto-clients and jq. To be run each minute, with the options of mosquitto_sub for the broker that the sites tell:
+# Converts the sites' status messages into metrics for the node exporter's textfile collector.
+# Requires mosquitto-clients and jq. Run it every minute; arguments are passed to mosquitto_sub:
 #   sites.sh -h cloud.example.com -u watcher -P "$PASSWORD" -t 'mqtt-dq/+' > /var/lib/prometheus/node-exporter/sites.prom.new &&
 #     mv /var/lib/prometheus/node-exporter/sites.prom.new /var/lib/prometheus/node-exporter/sites.prom
 set -eu
-# All are retained: what there is comes at once. mosquitto_sub ends with 27 when its time is over.
+# The messages are retained, so they arrive immediately. mosquitto_sub exits with 27 on timeout.
 messages=$(mosquitto_sub -W 5 "$@") || [ $? -eq 27 ]
 printf '%s\n' "$messages" | jq -rs '
   def metric(name; labels; value):

@@ -47,7 +47,7 @@ import tools.jackson.databind.node.ObjectNode;
 class ApiDocumentsTest {
 
     private static final Path DESCRIPTION = Path.of("src/main/resources/api/openapi.json");
-    private static final Path PAGE = Path.of("docs/monitoring.md");
+    private static final Path PAGE = Path.of("docs/reference/metrics.md");
     private static final Path DASHBOARD = Path.of("grafana/dashboard.json");
     private static final Path ALERTS = Path.of("grafana/alerts.yaml");
 
@@ -181,7 +181,7 @@ class ApiDocumentsTest {
                 .map(series -> "| `%s` | %s | %s |\n"
                         .formatted(
                                 series.name(), String.join(", ", series.each().labels()), series.help()))
-                .collect(Collectors.joining("", "| series | labels | |\n|---|---|---|\n", ""));
+                .collect(Collectors.joining("", "| Series | Labels | Description |\n|---|---|---|\n", ""));
         String page = Files.readString(PAGE);
         assertThat(page).containsPattern(TABLE);
 

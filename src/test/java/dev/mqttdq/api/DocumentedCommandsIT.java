@@ -1,11 +1,13 @@
 package dev.mqttdq.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.MqttDqApplication;
+import dev.mqttdq.bridge.BridgeOperations;
+import dev.mqttdq.manual.ManualPage;
 import dev.mqttdq.testkit.RequiresPrograms;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,10 +27,9 @@ import org.springframework.context.ConfigurableApplicationContext;
  * document that only set variables. A {@code .curlrc} alone leads the ports of the documents to those of the test, and makes an
  * error of each answer from 400 on.
  */
-@RequiresPrograms({"bash", "curl", "jq"})
+@RequiresPrograms({"bash", "curl", "jq", "openssl"})
 class DocumentedCommandsIT {
 
-    private static final Pattern BLOCK = Pattern.compile("(?ms)^```\\w*\\n(.*?)^```$");
     private static final Pattern ASSIGNMENTS = Pattern.compile("(?m)(\\w+=.*\\n)+");
 
     private static final String KEPT = """
@@ -36,8 +37,8 @@ class DocumentedCommandsIT {
             bridges { to-cloud { remote = cloud, filter_topic = "devices/#", remote_topic = "up/${topic}" } }
             """;
 
-    /** The configuration that is replaced, so that its queue becomes an orphan. */
-    private static final String REPLACED = KEPT.replace("to-cloud", "old-bridge");
+    /** Its second bridge is removed after startup, which leaves an orphan. */
+    private static final String REPLACED = KEPT + KEPT.replace("to-cloud", "old-bridge");
 
     @TempDir
     static Path directory;
@@ -64,6 +65,11 @@ class DocumentedCommandsIT {
                         fail-with-body
                         no-progress-meter
                         """.formatted(port("local.server.port"), port("local.management.port")));
+        BridgeOperations bridges = service.getBean(BridgeOperations.class);
+        await().ignoreExceptions()
+                .untilAsserted(() -> assertThat(bridges.kept("old-bridge")).isNotNull());
+        Files.writeString(directory.resolve("service.conf"), KEPT);
+        await().until(() -> !bridges.orphans().isEmpty());
     }
 
     @AfterAll
@@ -92,33 +98,24 @@ class DocumentedCommandsIT {
     }
 
     static List<Commands> work() throws IOException {
-        try (Stream<Path> documents = Files.list(Path.of("docs"))) {
-            List<Commands> found = Stream.concat(Stream.of(Path.of("README.md")), documents.sorted())
-                    .flatMap(DocumentedCommandsIT::commands)
-                    .toList();
-            assertThat(found).isNotEmpty();
-            return found;
-        }
+        List<Commands> found = ManualPage.all().stream()
+                .flatMap(DocumentedCommandsIT::commands)
+                .toList();
+        assertThat(found).isNotEmpty();
+        return found;
     }
 
-    private static Stream<Commands> commands(Path document) {
-        try {
-            List<String> blocks = BLOCK.matcher(Files.readString(document))
-                    .results()
-                    .map(block -> block.group(1))
-                    .toList();
-            String variables = String.join(
-                    "",
-                    blocks.stream()
-                            .filter(block -> ASSIGNMENTS.matcher(block).matches())
-                            .toList());
-            return blocks.stream()
-                    .filter(block -> block.contains("curl "))
-                    .map(block -> new Commands(
-                            document + ": " + block.lines().findFirst().orElseThrow(), variables + block));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    private static Stream<Commands> commands(ManualPage document) {
+        List<String> blocks = document.blocks("\\w*");
+        String variables = String.join(
+                "",
+                blocks.stream()
+                        .filter(block -> ASSIGNMENTS.matcher(block).matches())
+                        .toList());
+        return blocks.stream()
+                .filter(block -> block.contains("curl ") || block.startsWith("openssl "))
+                .map(block ->
+                        new Commands(document + ": " + block.lines().findFirst().orElseThrow(), variables + block));
     }
 
     private static String port(String property) {

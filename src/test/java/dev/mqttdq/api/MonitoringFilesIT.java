@@ -88,9 +88,9 @@ class MonitoringFilesIT {
     @Test
     void everyAlertIsExplained() throws Exception {
         String rules = Files.readString(FOLDER.resolve("alerts.yaml"));
-        String page = Files.readString(Path.of("docs/monitoring.md"));
+        String page = Files.readString(Path.of("docs/operations/alerts.md"));
 
-        assertThat(find(Pattern.compile("(?m)^#### (MqttDq\\w+)"), page))
+        assertThat(find(Pattern.compile("(?m)^### (MqttDq\\w+)"), page))
                 .isEqualTo(find(Pattern.compile("- alert: (\\w+)"), rules));
     }
 

@@ -27,26 +27,35 @@ final class ConfigurationDocuments {
             Pattern.compile("(<!-- fields: ([\\w.]+) -->\n).*?(<!-- /fields -->)", Pattern.DOTALL);
 
     private static final String TEMPLATE =
-            "Whether a subscription that names a filter makes a missing queue; the fields below are its settings.";
+            "Whether subscribing with a topic filter creates a missing queue. A map enables this and holds the queue's settings.";
 
     private static final List<ServiceProperty> SERVICE = List.of(
             new ServiceProperty(
                     "config-file",
                     "",
-                    "File with `bridges`, `remotes`, `local` and `queues`, in HOCON, JSON or YAML. Watched."),
-            new ServiceProperty("data-dir", "./data", "Directory of everything that is stored."),
-            new ServiceProperty("node-name", "", "Name of this instance; the host's name by default."),
-            new ServiceProperty("viewer.username", "", "A second login of page and API, which may only look."),
+                    "Configuration file in HOCON, JSON or YAML. Changes to its content are hot-reloaded."),
+            new ServiceProperty("data-dir", "./data", "Directory for messages and state files."),
+            new ServiceProperty("node-name", "", "Name of this instance. Defaults to the host name."),
+            new ServiceProperty("viewer.username", "", "User name of the read-only account for the web UI and API."),
             new ServiceProperty(
-                    "viewer.password", "", "Its password, also as a hash; without one there is no such login."),
-            new ServiceProperty("viewer.payloads", "false", "Whether it sees what is in messages."));
+                    "viewer.password", "", "Password or password hash of the read-only account. Empty disables it."),
+            new ServiceProperty("viewer.payloads", "false", "Whether the read-only account can see message payloads."));
+
+    /** Sections whose tables list only the differences from another section. */
+    private static final Map<String, String> BASE_SECTIONS =
+            Map.of("local", "remotes", "queues.auto_create.lastvalue", "queues.declare");
 
     private static final JsonMapper JSON =
             JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
 
     private ConfigurationDocuments() {}
 
-    private record ServiceProperty(String name, String defaultText, String description) {}
+    private record ServiceProperty(String name, String defaultText, String description) {
+
+        boolean isBoolean() {
+            return EffectiveConfiguration.asNumberOrBoolean(defaultText) instanceof Boolean;
+        }
+    }
 
     /**
      * Settings that are told of in one place.
@@ -112,20 +121,28 @@ final class ConfigurationDocuments {
     }
 
     private static String table(String name) {
-        StringBuilder table = new StringBuilder("| field | value | default | |\n|---|---|---|---|\n");
+        StringBuilder table = new StringBuilder("| Setting | Type | Default | Description |\n|---|---|---|---|\n");
         if (name.equals("service")) {
-            SERVICE.forEach(property -> table.append("| `mqtt-dq.%s` | text | %s | %s |\n"
-                    .formatted(property.name(), code(property.defaultText()), property.description())));
+            SERVICE.forEach(property -> table.append("| `mqtt-dq.%s` | %s | %s | %s |\n"
+                    .formatted(
+                            property.name(),
+                            property.isBoolean() ? value(SettingType.BOOLEAN) : "text",
+                            code(property.defaultText()),
+                            property.description())));
             return table.toString();
         }
         Section section = Objects.requireNonNull(sections().get(name));
         if (section.is(Form.OPTION)) {
-            table.append("| *itself* | %s |  | %s |\n".formatted(value(SettingType.BOOLEAN), TEMPLATE));
+            table.append("| (value) | %s |  | %s |\n".formatted(value(SettingType.BOOLEAN), TEMPLATE));
         }
         if (section.itself() != null && section.fields().isEmpty()) {
-            table.append(row("*itself*", section.itself()));
+            table.append(row("(value)", section.itself()));
         }
-        section.fields().forEach((key, setting) -> table.append(row(code(key), setting)));
+        String base = BASE_SECTIONS.containsKey(name) ? table(BASE_SECTIONS.get(name)) : "";
+        section.fields().entrySet().stream()
+                .map(field -> row(code(field.getKey()), field.getValue()))
+                .filter(row -> !base.contains(row))
+                .forEach(table::append);
         return table.toString();
     }
 
@@ -133,7 +150,9 @@ final class ConfigurationDocuments {
         return "| %s | %s | %s | %s |\n"
                 .formatted(
                         name,
-                        value(type(setting)),
+                        name.endsWith("_count`") && type(setting).kind() == SettingType.Kind.SIZE
+                                ? "count"
+                                : value(type(setting)),
                         setting.required() ? "**required**" : code(setting.byDefault()),
                         description(setting));
     }
@@ -148,7 +167,7 @@ final class ConfigurationDocuments {
             case INTEGER ->
                 "integer, " + (isUnbounded(type) ? type.min() + " or more" : type.min() + " to " + type.max());
             case TEXT -> "text";
-            case SECRET -> "text, never shown";
+            case SECRET -> "secret";
             case SIZE -> "size";
             case DURATION -> "duration";
             case CHOICE -> "`" + String.join("`, `", type.choices()) + "`";
@@ -195,8 +214,11 @@ final class ConfigurationDocuments {
     /** Metadata by which editors complete {@code application.yaml}. */
     static String metadata() {
         List<Map<String, Object>> properties = new ArrayList<>();
-        SERVICE.forEach(service -> properties.add(
-                property(service.name(), "java.lang.String", service.defaultText(), service.description())));
+        SERVICE.forEach(service -> properties.add(property(
+                service.name(),
+                service.isBoolean() ? "java.lang.Boolean" : "java.lang.String",
+                service.defaultText(),
+                service.description())));
         sections().forEach((name, section) -> {
             if (section.hasItems()) {
                 properties.add(property(
@@ -206,7 +228,7 @@ final class ConfigurationDocuments {
                                 : "java.util.Map<java.lang.String,java.util.Map<java.lang.String,java.lang.Object>>",
                         "",
                         "The " + name + (section.is(Form.LIST) ? " in order" : " by name")
-                                + "; their fields are in docs/configuration.md."));
+                                + "; their fields are in docs/reference/configuration.md."));
                 return;
             }
             if (section.is(Form.OPTION)) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
  */
 class ConfigurationDocumentsTest {
 
-    private static final Path PAGE = Path.of("docs/configuration.md");
+    private static final Path PAGE = Path.of("docs/reference/configuration.md");
     private static final Path SCHEMA = Path.of("src/main/resources/api/configuration.schema.json");
     private static final Path METADATA = Path.of("src/main/resources/META-INF/spring-configuration-metadata.json");
 

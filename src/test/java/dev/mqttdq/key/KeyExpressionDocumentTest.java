@@ -17,10 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The examples of docs/key-expressions.md are true. */
+/** The examples of docs/reference/key-expressions.md are true. */
 class KeyExpressionDocumentTest {
 
-    private static final Path DOCUMENT = Path.of("docs/key-expressions.md");
+    private static final Path DOCUMENT = Path.of("docs/reference/key-expressions.md");
     private static final Pattern ROW = Pattern.compile("\\| `(.+?)` \\| (.+) \\|");
 
     @ParameterizedTest
@@ -35,7 +35,7 @@ class KeyExpressionDocumentTest {
     }
 
     static Stream<Arguments> yields() {
-        return rows("| expression | key |");
+        return rows("| Expression | Key |");
     }
 
     @ParameterizedTest
@@ -47,7 +47,7 @@ class KeyExpressionDocumentTest {
     }
 
     static Stream<Arguments> refuses() {
-        return rows("| refused | because |");
+        return rows("| Invalid expression | Error |");
     }
 
     @Test

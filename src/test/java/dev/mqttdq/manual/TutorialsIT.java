@@ -1,0 +1,110 @@
+package dev.mqttdq.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.RequiresPrograms;
+import dev.mqttdq.testkit.UserShell;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the tutorials as written, except for port numbers, and compares the output that they show. */
+@RequiresPrograms({"bash", "mosquitto", "mosquitto_pub", "mosquitto_sub"})
+class TutorialsIT {
+
+    private static final Pattern MQTT_PORT = Pattern.compile("\\b\\d?188[34]\\b");
+
+    private final int managementPort = Ports.free();
+    private final Map<String, Integer> ports = new HashMap<>();
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void gettingStarted() throws Exception {
+        ManualPage page = withFreePorts("docs/getting-started.md");
+        List<String> steps = page.blocks("sh");
+        assertThat(steps).hasSize(5);
+        Files.writeString(
+                directory.resolve("bridges.conf"), page.blocks("hocon").get(0));
+        try (UserShell shell = shell()) {
+            assertThat(shell.run(steps.get(0))).contains("is valid", "site-1/devices/7/temp");
+            shell.startJobs(steps.get(1));
+            awaitMetric("mqtt_dq_bridge_local_connected", 1);
+            shell.run(steps.get(2));
+            awaitMetric("emqx_bridge_mqtt_dq_bridge_enqueue_total", 1);
+            shell.startJobs(steps.get(3));
+            awaitMetric("emqx_bridge_mqtt_dq_bridge_publish_total", 1);
+
+            assertThat(shell.run(steps.get(4))).isEqualTo(page.blocks("text").get(0));
+            assertThat(shell.run(String.join(
+                            "", withFreePorts("docs/reference/cli.md").blocks("sh"))))
+                    .contains("is valid", "{bcrypt}");
+        }
+    }
+
+    @Test
+    void queueQuickStart() throws Exception {
+        try (Mosquitto broker = Mosquitto.started();
+                UserShell shell = shell()) {
+            ports.put("1883", broker.port());
+            ManualPage page = withFreePorts("docs/queues/quick-start.md");
+            List<String> steps = page.blocks("sh");
+            assertThat(steps).hasSize(3);
+            Files.writeString(
+                    directory.resolve("queues.conf"), page.blocks("hocon").get(0));
+            shell.startJobs(steps.get(0));
+            awaitMetric("mqtt_dq_queue_local_connected", 2);
+            await().until(() -> Ports.accepts(port("1884")));
+            shell.run(steps.get(1));
+            awaitMetric("mqtt_dq_queue_enqueued_total", 4);
+
+            assertThat(shell.run(steps.get(2))).isEqualTo(page.blocks("text").get(0));
+        }
+    }
+
+    private UserShell shell() {
+        return new UserShell(
+                directory, Map.of("SERVER_PORT", "" + port("8080"), "MANAGEMENT_SERVER_PORT", "" + managementPort));
+    }
+
+    private int port(String documented) {
+        return ports.computeIfAbsent(documented, key -> Ports.free());
+    }
+
+    private ManualPage withFreePorts(String file) {
+        ManualPage page = ManualPage.read(Path.of(file));
+        return new ManualPage(
+                page.file(), MQTT_PORT.matcher(page.text()).replaceAll(match -> "" + port(match.group())));
+    }
+
+    private void awaitMetric(String name, double sum) {
+        HttpClient client = HttpClient.newHttpClient();
+        HttpRequest scrape = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + managementPort + "/actuator/prometheus"))
+                .build();
+        await(name)
+                .atMost(Duration.ofMinutes(2))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> client.send(scrape, HttpResponse.BodyHandlers.ofLines())
+                                .body()
+                                .filter(line -> line.startsWith(name + "{"))
+                                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                                .sum()
+                        == sum);
+    }
+}
