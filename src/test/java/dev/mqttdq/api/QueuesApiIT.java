@@ -1,5 +1,8 @@
 package dev.mqttdq.api;
 
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.junit.jupiter.api.extension.ExtendWith;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -49,4 +52,14 @@ class QueuesApiIT {
             assertThat(service.management().get("/actuator/health").body()).contains("\"queues\"", "\"declared\"");
         }
     }
+
+@Test
+@ExtendWith(OutputCaptureExtension.class)
+void aTopicFilterCannotForgeALogLine(@TempDir Path data, CapturedOutput output) throws Exception {
+try (RunningService service = new RunningService(data)) {
+service.http().send("POST", "/api/v5/queues", "{\"name\": \"a\", \"topic_filter\": \"a\\nFORGED\"}");
+
+assertThat(output.getAll()).contains("a\\nFORGED").doesNotContain("\nFORGED");
+}
+}
 }

@@ -1,0 +1,5 @@
+/** Formatting of the service's log output. */
+@NullMarked
+package dev.mqttdq.api.logging;
+
+import org.jspecify.annotations.NullMarked;
