@@ -16,32 +16,36 @@ import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.tomcat.util.net.NioEndpoint;
 
 /**
- * HTTP on a port that anybody can reach: whoever comes is let in, and others make room. A connection ends a minute after it
- * began, whatever it spent the time with; and when there are many, the oldest of that address ends which has most of them. So
- * neither slow requests, nor unread answers, nor mere connections keep the next one out, not even one from the same address.
+ * Always accepts new connections, and evicts older ones under load: the oldest from the busiest address. A connection is also
+ * closed after a minute unless its response is progressing, which stops slow requests but allows long downloads.
  *
- * <p>Public because Tomcat makes it by its name.
+ * <p>Public because Tomcat instantiates it by name.
  */
 public final class ConnectionEvictingProtocol extends Http11NioProtocol {
 
     public ConnectionEvictingProtocol() {
-        super(new Endpoint());
-    }
+        this(System::nanoTime); }
+
+ConnectionEvictingProtocol(LongSupplier nanoTime) { super(new Endpoint(nanoTime)); }
 
     /** Its list belongs to the thread that accepts connections, which looks at it whenever one comes. */
     private static final class Endpoint extends NioEndpoint {
 
         private static final long LIFETIME_NANOS = Duration.ofMinutes(1).toNanos();
 
-        private final LongSupplier nanoTime = System::nanoTime;
-        private final List<Visit> visits = new ArrayList<>();
+        private final LongSupplier nanoTime;
+private final List<Visit> visits = new ArrayList<>();
+
+Endpoint(LongSupplier nanoTime) { this.nanoTime = nanoTime; }
 
         @Override
         protected boolean setSocketOptions(SocketChannel socket) {
             long now = nanoTime.getAsLong();
             visits.removeIf(visit -> !visit.socket.isOpen());
             while (!visits.isEmpty() && now - visits.get(0).since > LIFETIME_NANOS) {
-                visits.remove(0).end();
+                Visit expired = visits.remove(0);
+long lastWrite = lastWrite(expired.socket);
+if (lastWrite == expired.lastWrite) { expired.end(); } else { visits.add(new Visit(expired.socket, expired.from, now, lastWrite)); }
             }
             // At the maximum itself Tomcat accepts nobody; -1 is none.
             if (getMaxConnections() > 0 && visits.size() > getMaxConnections() / 2) {
@@ -49,9 +53,14 @@ public final class ConnectionEvictingProtocol extends Http11NioProtocol {
                 visits.remove(visit);
                 visit.end();
             }
-            visits.add(new Visit(socket, socket.socket().getInetAddress(), now));
-            return super.setSocketOptions(socket);
-        }
+            InetAddress from = socket.socket().getInetAddress();
+boolean accepted = super.setSocketOptions(socket);
+visits.add(new Visit(socket, from, now, lastWrite(socket)));
+return accepted;
+}
+
+/** A wall-clock time. It is only compared for equality, so clock steps do not matter. */
+private long lastWrite(SocketChannel socket) { return connections.get(socket) instanceof NioSocketWrapper wrapper ? wrapper.getLastWrite() : 0; }
 
         private Visit oldestOfWhoHasMost() {
             Map<InetAddress, List<Visit>> byAddress = visits.stream()
@@ -61,7 +70,7 @@ public final class ConnectionEvictingProtocol extends Http11NioProtocol {
         }
     }
 
-    private record Visit(SocketChannel socket, InetAddress from, long since) {
+    private record Visit(SocketChannel socket, InetAddress from, long since, long lastWrite) {
 
         /** Tomcat, which may be at work on it, finds its end as if the client had gone, and closes it. */
         void end() {
