@@ -1,5 +1,6 @@
 // Looks at the page as a person would, in each state that matters, and keeps pictures of what it saw. Arguments as in browser.mjs.
 import assert from 'node:assert/strict';
+import {readFile} from 'node:fs/promises';
 import {address, browser, finish, look, page, picture, press, reach, readableUnderTheMouse, stage, troubles} from './browser.mjs';
 
 const row = name => page.locator('a.row', {hasText: name});
@@ -140,6 +141,9 @@ const states = {
     await page.getByText('{"value": 0}').waitFor();
     await page.getByText('packet too large: 812,000 bytes').first().waitFor();
     await look('letters');
+    const [download] = await Promise.all([page.waitForEvent('download'), button('Download').click()]);
+    assert.equal(download.suggestedFilename(), 'to-cloud-dead.ndjson');
+    assert.equal((await readFile(await download.path(), 'utf8')).trim().split('\n').length, 3);
     await press(page.locator('.messages li').first().getByRole('button', {name: 'Send again …'}));
     await page.getByRole('dialog', {name: 'Send 1 message again?'}).waitFor();
     await picture('resend');
@@ -184,6 +188,10 @@ const states = {
     await page.locator('.consumers summary').click();
     await page.getByText('1 in flight').waitFor();
     await look('queue');
+    await button('Pause').click();
+    await page.getByText('invoices is paused.').waitFor();
+    await button('Resume').click();
+    await button('Pause').waitFor();
 
     await page.getByRole('link', {name: /^Queues/}).first().click();
     await readableUnderTheMouse(button('New queue …'));

@@ -63,6 +63,7 @@ export const purge = bridge => call('DELETE', `orphans/${at(bridge)}`);
 /** Where the messages of a bridge or queue are. */
 export const messagesOf = {bridge: name => `bridges/${at(name)}/messages`, queue: name => `${QUEUES}queue/${at(name)}/messages`};
 export const messages = (place, query) => call('GET', `${place}?${new URLSearchParams(query)}`);
+export const exportUrl = (place, query) => `${BASE}${place}/export?${new URLSearchParams(query)}`;
 export const resend = (place, which) => call('POST', `${place}/resend?${new URLSearchParams(which)}`);
 export const deleteMessages = (place, which) => call('DELETE', `${place}?${new URLSearchParams(which)}`);
 /** Which bridges and queues take a topic of a broker. */
@@ -85,6 +86,7 @@ export const consumers = name => call('GET', `${QUEUES}queue/${at(name)}/consume
 export const createQueue = queue => call('POST', `${QUEUES}queues`, json(queue));
 export const changeQueue = (name, queue) => call('PUT', `${QUEUES}queue/${at(name)}`, json(queue));
 export const renameQueue = (name, to) => call('POST', `${QUEUES}queue/${at(name)}/rename?to=${at(to)}`);
+export const pauseQueue = (name, paused) => call('POST', `${QUEUES}queue/${at(name)}/${paused ? 'pause' : 'resume'}`);
 export const deleteQueue = name => call('DELETE', `${QUEUES}queue/${at(name)}`);
 
 /** The configuration as it is shown, and its tag. */

@@ -24,7 +24,7 @@ export function BridgePage({name, bridge, track, act}) {
       <${Plots} key=${`${name}-plots`} name=${name} track=${track} load=${api.history.bridge} />
       <${Counters} bridge=${bridge} />
       ${settings && html`<${SendTest} key=${`${name}-test`} name=${name} filters=${settings.bridge.filter_topic} />`}
-      <${Messages} key=${`${name}-messages`} name=${name} place=${api.messagesOf.bridge(name)} queued=${waiting(bridge)}
+      <${Messages} key=${`${name}-messages`} place=${api.messagesOf.bridge(name)} queued=${waiting(bridge)}
                    dead=${bridge.dead_letters} act=${act} />
       <${Buffers} bridge=${bridge} />
       <${Connectors} bridge=${bridge} />

@@ -52,7 +52,7 @@ export function ofQueue(queue) {
   const used = Math.floor(usedOf(queue));
   const alone = stats.subscribers === 0 && stats.messages > 0;
   const common = {names: [name], place: addressOf.queue, waiting: stats.messages};
-  return stats.problem ? {...common, tone: 'error', what: stats.problem}
+  return stats.problem ? {...common, tone: queue.paused ? 'partial' : 'error', what: stats.problem}
     : used >= NEARLY ? {...common, tone: 'error',
       what: `${alone ? 'Nobody consumes it, and it' : 'It'} is ${used < 100 ? 'nearly ' : ''}full`,
       share: used,

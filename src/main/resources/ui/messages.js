@@ -3,9 +3,6 @@ import * as api from './api.js';
 import {bytes, count, moment, some, words} from './format.js';
 import {Confirm} from './parts.js';
 
-/** A file of more helps nobody who looks at it by hand. */
-const MOST_IN_FILE = 10_000;
-
 const KINDS = {waiting: 'Waiting', dead: 'Dead letters'};
 
 /**
@@ -15,7 +12,7 @@ const KINDS = {waiting: 'Waiting', dead: 'Dead letters'};
  * @param queued how many wait
  * @param dead how many were given up and kept; null where that is not counted
  */
-export function Messages({name, place, queued, dead, act}) {
+export function Messages({place, queued, dead, act}) {
   const [open, setOpen] = useState(dead > 0);
   const [state, setState] = useState(dead > 0 ? 'dead' : 'waiting');
   const [topic, setTopic] = useState('#');
@@ -78,7 +75,7 @@ export function Messages({name, place, queued, dead, act}) {
           ${found.messages.length > 0 && html`
             ${state === 'dead' && html`<button class="change" onClick=${() => setAsked({resend: true})}>Send all again …</button>`}
             <button class="change" onClick=${() => setAsked({resend: false})}>Delete all …</button>
-            <button onClick=${() => act(() => download(place, `${name}-${state}`, state, found.filter), saved => `${count(saved)} saved.`)}>Download</button>`}
+            <button onClick=${() => download(place, state, found.filter)}>Download</button>`}
         </div>`}
       <${Confirm} open=${asked !== null} danger=${asked && !asked.resend} onClose=${() => setAsked(null)} onConfirm=${change}
                   title=${asked && `${asked.resend ? 'Send' : 'Delete'} ${howMany(asked, found, state === 'dead' ? dead : queued)}${asked.resend ? ' again' : ''}?`}
@@ -120,19 +117,10 @@ function Message({message, dead, ask}) {
     </li>`;
 }
 
-/** One message in a line, with its whole payload. */
-async function download(place, name, state, topic) {
-  const lines = [];
-  let cursor = null;
-  do {
-    const page = await api.messages(place, {state, topic, limit: 1_000, payload: 'full', ...(cursor && {cursor})});
-    lines.push(...page.messages.map(message => `${JSON.stringify(message)}\n`));
-    cursor = page.cursor;
-  } while (cursor && lines.length < MOST_IN_FILE);
+/** The browser streams the export to disk, and reports its progress or failure. */
+function download(place, state, topic) {
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob(lines, {type: 'application/x-ndjson'}));
-  link.download = `${name}.ndjson`;
+  link.href = api.exportUrl(place, {state, topic});
+  link.download = '';
   link.click();
-  URL.revokeObjectURL(link.href);
-  return lines.length;
 }

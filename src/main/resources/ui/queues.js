@@ -114,6 +114,9 @@ function QueuePage({name, queue, track, act, edit, rename, remove}) {
             <button class="change" onClick=${edit}>Edit …</button>
             <button class="change" onClick=${rename}>Rename …</button>
             <button class="change" onClick=${remove}>Delete …</button>`}
+          <button class=${`change ${queue.paused ? 'primary' : ''}`}
+                  onClick=${() => act(() => api.pauseQueue(name, !queue.paused), `${name} ${queue.paused ? 'resumed' : 'is paused'}.`)}>
+            ${queue.paused ? 'Resume' : 'Pause'}</button>
         </div>
         <p class="route">
           <code>${queue.topic_filter}</code> <span class="arrow" aria-label="is consumed as">→</span>
@@ -124,7 +127,7 @@ function QueuePage({name, queue, track, act, edit, rename, remove}) {
       </section>
       <${Plots} key=${`${name}-plots`} name=${name} track=${track} load=${api.history.queue} />
       <${Figures} queue=${queue} />
-      <${Messages} key=${`${name}-messages`} name=${name} place=${api.messagesOf.queue(name)} queued=${queue.stats.messages}
+      <${Messages} key=${`${name}-messages`} place=${api.messagesOf.queue(name)} queued=${queue.stats.messages}
                    dead=${null} act=${act} />
       <${Consumers} key=${`${name}-consumers`} queue=${queue} />
       <${Settings} queue=${queue} />`}`;

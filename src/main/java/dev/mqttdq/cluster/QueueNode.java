@@ -21,8 +21,14 @@ public record QueueNode(
     /** Where an instance answers, on the port of its REST API, and nobody but another one. */
     public static final String PATH = "/api/v5/queues/node";
 
-    /** Where it takes a message for one of its queues. */
-    public static final String PUT = PATH + "/messages";
+    /** Receives a single dead letter. Only older releases send to it, during a rolling upgrade. */
+public static final String PUT = PATH + "/messages";
+
+/** Receives a batch of a former owner's backlog. */
+public static final String BACKLOG = PATH + "/backlog";
+
+/** Receives a batch of dead letters. */
+public static final String DEAD_LETTERS = PATH + "/dead-letters";
 
     public QueueNode {
         leaving = List.copyOf(leaving);

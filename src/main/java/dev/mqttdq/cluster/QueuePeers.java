@@ -1,5 +1,7 @@
 package dev.mqttdq.cluster;
 
+import dev.mqttdq.egress.DeadLetter;
+import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.ServerAddress;
@@ -256,12 +258,22 @@ final class QueuePeers implements Instances, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Boolean> put(String queue, BridgeMessage message) {
-        String path = QueueNode.PUT + "?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8);
-        return ask(queue, request("POST", path, JSON.writeValueAsBytes(message)))
-                .thenApply(answer -> answer.status() == 204)
-                .exceptionally(failure -> false);
-    }
+    public CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages) {
+return post(queue, QueueNode.BACKLOG, messages).handle((response, failure) -> failure == null);
+}
+
+@Override
+public CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters) {
+return post(queue, QueueNode.DEAD_LETTERS + "/" + destination, letters).thenApply(body -> List.of(JSON.readValue(body, Boolean[].class)));
+}
+
+private CompletableFuture<byte[]> post(String queue, String path, Object body) {
+String query = "?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8);
+return ask(queue, request("POST", path + query, JSON.writeValueAsBytes(body))).thenApply(response -> {
+if (response.status() >= 300) { throw new PeerException("HTTP " + response.status() + ": " + new String(response.body(), StandardCharsets.UTF_8)); }
+return response.body();
+});
+}
 
     private Request request(String method, String path, byte[] body) {
         return new Request(method, path, "application/json", body, "instance " + self.name(), List.of());

@@ -1,5 +1,6 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.message.BridgeMessage;
@@ -52,8 +53,19 @@ public interface Instances {
     /** Has the owner make a queue where there is none of its name; whether it is there, and misses nothing from now on. */
     CompletableFuture<Boolean> make(MessageQueueSettings settings);
 
-    /** Puts a message into a queue that another instance has; whether it is stored there. */
-    CompletableFuture<Boolean> put(String queue, BridgeMessage message);
+    /** Appends messages in order at the queue's owner, keeping their arrival times. Yields whether all are durable. */
+CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages);
+
+/** Where a queue stores dead letters from another instance. */
+enum Destination {
+/** As new messages, because it is the sender's {@code dead_letter_queue}. */
+BACKLOG,
+/** As its own dead letters, because the sender is its former owner. */
+DEAD_LETTERS
+}
+
+/** Sends dead letters to the queue's owner. Yields for each whether it was accepted, or fails if the batch must be retried. */
+CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters);
 
     /** Puts a request to the owner of a queue; fails, with the reason in words, where that does not answer. */
     CompletableFuture<Answer> ask(String queue, Request request);

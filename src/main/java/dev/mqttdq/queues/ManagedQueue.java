@@ -1,5 +1,6 @@
 package dev.mqttdq.queues;
 
+import java.util.concurrent.TimeUnit;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.egress.DeadLetters;
@@ -28,7 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
-    final QueueCounters counters = new QueueCounters();
+    static final long SUBSCRIBE_TIMEOUT_SECONDS = 10;
+
+final QueueCounters counters = new QueueCounters();
     final Dispatcher.Counters dispatched = new Dispatcher.Counters();
     private final QueueContext context;
     private volatile QueueDefinition definition;
@@ -99,10 +102,16 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         whereItRuns(MessageQueue::quiesce);
     }
 
-    /** Done when it gets everything that is published, or does not run. */
+    /** False only if the dead letters are readable and empty. Blocks for one read. */
+boolean mayHaveDeadLetters() {
+MessageQueue running = running();
+return running == null || running.mayHaveDeadLetters();
+}
+
+/** Completes when the queue has subscribed, does not run, or the timeout passes. */
     CompletableFuture<Void> subscribed() {
         MessageQueue running = running();
-        return running == null ? CompletableFuture.completedFuture(null) : running.subscribed();
+        return running == null ? CompletableFuture.completedFuture(null) : running.subscribed().completeOnTimeout(null, SUBSCRIBE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     QueueDefinition definition() {
@@ -210,7 +219,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         expired,
                         counters.drop() - expired - replaced,
                         session.subscribed(),
-                        problem(stored, session, silent)));
+                        problem(stored, session, silent)), paused);
     }
 
     /** The worst of what is wrong. */

@@ -1,5 +1,6 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.queues.Instances.Owner;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.DeadLetters;
@@ -76,6 +77,7 @@ final class MessageQueue implements Running {
     private final RepeatedWarning gaveUp;
     private final SentMark sent;
     private volatile Ingress ingress;
+private volatile @Nullable CompletableFuture<PartitionQueue> deadLetterStore;
     private boolean leaving;
 
     /** The session at the local broker. It is the queue's own, so that a queue whose disk is full holds back no other. */
@@ -94,7 +96,7 @@ final class MessageQueue implements Running {
         String run = Long.toString(runtime.wallClock().millis(), Character.MAX_RADIX);
         String idPrefix = managed.definition().id() + "-" + run + "-";
         intake = new QueueIntake(settings, managed.environment().publisher(), store, enqueued, idPrefix);
-        deadLetters = context.stores().deadLetters(managed.definition());
+        deadLetters = context.stores().deadLetters(managed.definition(), deadLetterBytes(), opening -> deadLetterStore = opening);
         gaveUp = new RepeatedWarning(context.nanoTime());
         sent = context.stores()
                 .sent(
@@ -146,9 +148,7 @@ final class MessageQueue implements Running {
         PartitionSettings kept = managed.partitionSettings(this::inherit);
         intake.reconfigure(settings, managed.environment().publisher());
         store.reconfigure(kept);
-        boolean brought =
-                settings.deadLetterQueue() != null && context.instances().haveOwners();
-        deadLetters.reconfigure(Math.max(settings.deadLetterBytes(), brought ? ON_THE_WAY_BYTES : 0));
+        deadLetters.reconfigure(deadLetterBytes());
         String former = settings.renamedFrom();
         Set<String> names = new HashSet<>(Set.of(managed.name()));
         if (former != null && context.registry().find(former).isEmpty()) {
@@ -161,7 +161,21 @@ final class MessageQueue implements Running {
         });
     }
 
-    TopicFilter topicFilter() {
+    private long deadLetterBytes() {
+MessageQueueSettings settings = managed.definition().settings();
+boolean forwarded = settings.deadLetterQueue() != null && context.instances().haveOwners();
+return Math.max(settings.deadLetterBytes(), forwarded ? ON_THE_WAY_BYTES : 0);
+}
+
+/** A store that is still opening or broken looks empty, so the count alone must not justify deleting it. */
+boolean mayHaveDeadLetters() {
+CompletableFuture<PartitionQueue> opening = deadLetterStore;
+if (opening == null) { return false; }
+return !opening.isDone() || opening.isCompletedExceptionally() || opening.join().snapshot().broken()
+ || !StoredMessages.answer(opening.join().browse(0, 1, 1)).isEmpty();
+}
+
+TopicFilter topicFilter() {
         return managed.definition().settings().topicFilter();
     }
 
@@ -249,39 +263,39 @@ final class MessageQueue implements Running {
         keep(letter, whenKept);
     }
 
-    /**
-     * The queue that is there for dead letters, if it runs. What limits give up goes to none that passes on what its own limits give up:
-     * it might go in a circle.
-     */
-    private @Nullable MessageQueue deadLetterQueue(DropReason reason) {
-        String name = managed.definition().settings().deadLetterQueue();
-        MessageQueue other = name == null ? null : context.subscriptions().running(name);
-        if (other == null || other == this) {
-            return null;
-        }
-        MessageQueueSettings its = other.managed.definition().settings();
-        boolean passesOn = its.deadLetterLimits() && its.deadLetterQueue() != null;
-        return reason != DropReason.MAX_DELIVERIES && passesOn ? null : other;
-    }
+    /** Stores a dead letter in a local {@code dead_letter_queue}, or else with this queue. Any thread may call. */
+private void keep(DeadLetter letter, Runnable whenKept) {
+String name = managed.definition().settings().deadLetterQueue();
+MessageQueue other = name == null ? null : context.subscriptions().running(name);
+if (other == null || other == this || context.instances().ownerOf(other.managed.name()) == Owner.ANOTHER) {
+deadLetters.keep(letter, whenKept);
+return;
+}
+var unused = other.enqueue(letter).whenComplete((accepted, failure) -> {
+if (failure == null && accepted) { whenKept.run(); } else { deadLetters.keep(letter, whenKept); }
+});
+}
 
-    /** Keeps a dead letter, in the queue that is there for them or here; any thread may call. */
-    private void keep(DeadLetter letter, Runnable whenKept) {
-        MessageQueue other = deadLetterQueue(letter.reason());
-        if (other == null) {
-            deadLetters.keep(letter, whenKept);
-            return;
-        }
-        var unused = other.put(letter.message().arrivingAt(letter.givenUpAtMillis()))
-                .whenComplete((stored, refusal) -> {
-                    if (refusal == null) {
-                        whenKept.run();
-                    } else {
-                        deadLetters.keep(letter, whenKept);
-                    }
-                });
-    }
+/** Stores a dead letter from this queue's former owner. */
+CompletableFuture<Boolean> adopt(DeadLetter letter) {
+CompletableFuture<Boolean> stored = new CompletableFuture<>();
+keep(letter, () -> stored.complete(true));
+return stored;
+}
 
-    /** Done when it is on disk. */
+/**
+ * Enqueues another queue's dead letter as a new message. Yields false if it has no key here, or if it was evicted and this queue
+ * forwards its own evictions, which could form a cycle.
+ */
+CompletableFuture<Boolean> enqueue(DeadLetter letter) {
+MessageQueueSettings settings = managed.definition().settings();
+boolean mayCycle = letter.reason() != DropReason.MAX_DELIVERIES && settings.deadLetterLimits() && settings.deadLetterQueue() != null;
+CompletableFuture<Void> stored = new CompletableFuture<>();
+boolean accepted = !mayCycle && intake.take(letter.message().arrivingAt(runtime.wallClock().millis()), AppendListener.of(stored));
+return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
+}
+
+/** Done when it is on disk. */
     CompletableFuture<Void> put(BridgeMessage message) {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         if (!intake.take(message, AppendListener.of(stored))) {

@@ -1,5 +1,7 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.egress.DeadLetter;
+import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.egress.KeptMessages;
@@ -32,8 +34,11 @@ public interface MessageQueues {
     /** Stops handing out the messages of a queue, or goes on; they go on being stored. Lasts until the end of the process. */
     void pause(String name, boolean paused);
 
-    /** Puts a message into a queue, as if the local broker had sent it; it is on disk on return. */
-    void put(String name, BridgeMessage message);
+    /** Appends messages in order with their arrival times, and returns when they are durable. */
+void putAll(String name, List<BridgeMessage> messages);
+
+/** Stores dead letters from another instance durably. Returns for each whether it was accepted. */
+List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters);
 
     /** The messages of a queue; fails where it does not run. */
     KeptMessages kept(String name);

@@ -1,5 +1,7 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.egress.DeadLetter;
+import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Options;
@@ -39,19 +41,15 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 
 /**
- * Runs the queues that are to exist, and follows requests and the configuration: each change touches only the queues that
- * it names.
- *
- * <p>Deleting survives a crash: it is noted first, then the registry lets go of the queue, then its messages and its session
- * at the local broker go. What was begun is finished at the next start.
+ * Runs this instance's message queues, and serializes all changes to them on one thread. {@link QueueDefinitions} decides which
+ * queues exist, {@link QueuePlacement} where they run, and {@link QueueDrain} when the instance can leave.
  */
-final class QueueManager extends LifecycleManager<ManagedQueue> implements MessageQueues, QueueSubscriptions {
+final class QueueManager extends LifecycleManager<ManagedQueue> implements MessageQueues, QueueSubscriptions, QueueLifecycle {
 
     /** Stopped after the listener, whose clients may acknowledge until it ends. */
     static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 200;
 
-    /** As long as who asks for a new queue waits for its subscription at the local broker. */
-    private static final Duration SUBSCRIBING_PATIENCE = Duration.ofSeconds(10);
+    
 
     private static final Logger log = LoggerFactory.getLogger(QueueManager.class);
 
@@ -59,15 +57,11 @@ final class QueueManager extends LifecycleManager<ManagedQueue> implements Messa
     private final Instances instances;
     private final QueueRegistry registry;
     private final List<Runnable> whenChanged = new CopyOnWriteArrayList<>();
-    private final RepeatedWarning notCreated;
-    /** Done when what is being made for subscriptions gets everything that is published, by name. */
-    private final Map<String, CompletableFuture<?>> beingMade = new ConcurrentHashMap<>();
-
-    /** Those that go to another instance, and whether that has taken them over. */
-    private final Map<ManagedQueue, CompletableFuture<Boolean>> leaving = new HashMap<>();
-
-    private final DeadLetterPost deadLetters;
-    private volatile boolean drainAsked;
+    private final QueueDefinitions definitions;
+private final QueueAutoCreator autoCreator;
+private final DeadLetterTransfer deadLetters;
+private final QueuePlacement placement;
+private final QueueDrain drain;
 
     QueueManager(ConfigurationService configurations, QueueContext context) {
         super(
@@ -80,11 +74,14 @@ final class QueueManager extends LifecycleManager<ManagedQueue> implements Messa
                 Times.DEFAULT);
         this.context = context;
         instances = context.instances();
-        deadLetters = new DeadLetterPost(instances, this::execute);
         registry = context.registry();
-        notCreated = new RepeatedWarning(context.nanoTime());
-        // Before anything starts, so that nobody finds the service without the queues it is going to have.
-        registry.all().forEach(this::add);
+definitions = new QueueDefinitions(context, this);
+autoCreator = new QueueAutoCreator(context, this, definitions, this::execute);
+deadLetters = new DeadLetterTransfer(instances, this::execute, context.nanoTime());
+placement = new QueuePlacement(context, this, deadLetters);
+drain = new QueueDrain(instances);
+// Registered before startup, so that the API never shows an incomplete list.
+registry.all().forEach(this::register);
         configurations.addListener(this);
         instances.whenChanged(() -> {
             context.subscriptions().follow();
@@ -92,8 +89,8 @@ final class QueueManager extends LifecycleManager<ManagedQueue> implements Messa
         });
     }
 
-    /** Adds a queue, in the place of the same under its former name. */
-    private void add(QueueDefinition definition) {
+    @Override
+public void register(QueueDefinition definition) {
         ManagedQueue added = new ManagedQueue(definition, CommonQueueSettings.of(followed()), context);
         List<ManagedQueue> former = all().values().stream()
                 .filter(queue -> queue.definition().id().equals(definition.id()))
@@ -106,6 +103,18 @@ final class QueueManager extends LifecycleManager<ManagedQueue> implements Messa
         });
         add(added);
     }
+
+@Override
+public void reconcile() { settle(); }
+
+@Override
+public void stop(ManagedQueue queue) { end(List.of(queue)); stay(queue); }
+
+@Override
+public boolean isStopping(String id) { return isEnding(context.stores().directory(id)); }
+
+@Override
+public boolean drainQueue(ManagedQueue queue) { return drain(queue); }
 
     @Override
     protected boolean hasWork() {
@@ -123,95 +132,30 @@ final class QueueManager extends LifecycleManager<ManagedQueue> implements Messa
     @Override
     protected void follow(Configuration before, Configuration now) {
         CommonQueueSettings environment = CommonQueueSettings.of(now);
-        registry.configured(now.queues());
-        for (QueueDefinition definition : registry.all()) {
-            ManagedQueue present = all().get(definition.name());
-            if (present == null) {
-                add(definition);
-            } else if (!present.definition().equals(definition)) {
-                present.reconfigure(definition);
-            }
-        }
-        if (!environment.equals(CommonQueueSettings.of(before))) {
+        definitions.configure(now.queues());
+if (!environment.equals(CommonQueueSettings.of(before))) {
             atOnce(all().values(), queue -> queue.renewSession(environment));
         }
     }
 
-    /** Deletes what queues have left whose deletion was begun, and writes the registry where the disk did not take it. */
+    
     @Override
     protected boolean tidy() {
         boolean stored = registry.store();
         boolean placed = false;
         try {
-            placed = all().values().stream()
-                            .filter(Predicate.not(this::isPlaced))
-                            .count()
-                    == 0;
-            for (String id : context.stores().condemned()) {
-                if (registry.all().stream().anyMatch(queue -> queue.id().equals(id))) {
-                    // The process ended before the registry let go of it: nobody was told that it is deleted.
-                    context.stores().pardon(id);
-                } else if (!isEnding(context.stores().directory(id))) {
-                    context.stores().delete(id);
-                }
-            }
-        } catch (StorageException e) {
-            log.error("what deleted queues have left on disk is tried again later: {}", e.getMessage());
-        }
-        here().filter(deadLetters::isFor).forEach(deadLetters::send);
-        whenChanged.forEach(Runnable::run);
-        return stored && placed;
-    }
-
-    /** Has a queue run where it belongs; false while that takes its time. */
-    private boolean isPlaced(ManagedQueue queue) {
-        return switch (instances.ownerOf(queue.name())) {
-            case THIS -> {
-                if (leaving.remove(queue) != null) {
-                    end(List.of(queue));
-                    stay(queue);
-                }
-                yield true;
-            }
-            case ANOTHER -> !queue.isHere() || hasLeft(queue);
-            // What runs goes on.
-            case UNKNOWN -> false;
-        };
-    }
-
-    /**
-     * Gives a queue to its owner: as soon as that gets all that is published, this instance takes no more. It delivers what it has
-     * to the consumers of all instances, and then lets go of the queue. Only dead letters stay.
-     */
-    private boolean hasLeft(ManagedQueue queue) {
-        CompletableFuture<Boolean> taken = leaving.computeIfAbsent(
-                queue, one -> instances.make(one.definition().settings()));
-        if (!taken.isDone()) {
-            return false;
-        }
-        if (!taken.join()) {
-            leaving.remove(queue);
-            return false;
-        }
-        if (isEnding(queue.directory()) || !drain(queue)) {
-            return false;
-        }
-        end(List.of(queue));
-        // It may come back.
-        stay(queue);
-        boolean deadLetters = context.stores().deleteWaiting(queue.definition().id());
-        leaving.remove(queue);
-        log.info("{}: another instance has it now{}", queue, deadLetters ? "; its dead letters stay here" : "");
-        if (!queue.definition().declared() && !deadLetters) {
-            registry.delete(queue.name());
-            all().remove(queue.name());
-        }
-        return true;
-    }
+            definitions.completeDeletions();
+placed = placement.advance();
+} catch (StorageException e) {
+log.error("Cannot remove the data of a deleted or moved queue ({}); retrying", e.getMessage());
+}
+whenChanged.forEach(Runnable::run);
+return stored && placed;
+}
 
     @Override
     protected Duration interval() {
-        return here().anyMatch(deadLetters::isFor) ? BackOff.STEADY : options().gcInterval();
+        return here().anyMatch(deadLetters::isForwarded) ? BackOff.STEADY : options().gcInterval();
     }
 
     @Override
@@ -229,67 +173,53 @@ final class QueueManager extends LifecycleManager<ManagedQueue> implements Messa
 
     @Override
     public QueueView create(MessageQueueSettings settings) {
-        return run(settings.name(), () -> registry.create(settings));
-    }
+        change(() -> definitions.create(settings));
+return awaitSubscribed(settings.name());
+}
 
-    @Override
-    public QueueView rename(String name, String to) {
-        return run(to, () -> registry.rename(name, to));
-    }
+@Override
+public QueueView rename(String name, String to) {
+change(() -> definitions.rename(name, to));
+return awaitSubscribed(to);
+}
 
-    /** Returns when a queue that is new, or has a new name, gets all that is published, or that takes too long. */
-    private QueueView run(String name, Supplier<QueueDefinition> registered) {
-        change(() -> {
-            add(registered.get());
-            settle();
-        });
-        ManagedQueue queue = queue(name);
-        subscribed(queue).join();
-        return queue.view();
-    }
+private QueueView awaitSubscribed(String name) {
+ManagedQueue queue = queue(name);
+queue.subscribed().join();
+return queue.view();
+}
 
-    private static CompletableFuture<Void> subscribed(ManagedQueue queue) {
-        return queue.subscribed().completeOnTimeout(null, SUBSCRIBING_PATIENCE.toSeconds(), TimeUnit.SECONDS);
-    }
+@Override
+public QueueView update(MessageQueueSettings settings) {
+change(() -> definitions.update(settings));
+return queue(settings.name()).view();
+}
 
-    @Override
-    public QueueView update(MessageQueueSettings settings) {
-        change(() -> {
-            QueueDefinition updated = registry.update(settings);
-            queue(updated.name()).reconfigure(updated);
-        });
-        return queue(settings.name()).view();
-    }
+@Override
+public void delete(String name) { change(() -> definitions.delete(queue(name))); }
 
-    @Override
-    public void delete(String name) {
-        change(() -> {
-            ManagedQueue queue = all().get(name);
-            if (queue != null && queue.isOpening()) {
-                // Its files cannot be deleted then, and nobody is to wait for as long as it may take.
-                throw notReady("Not ready: the messages of the queue are being opened");
-            }
-            registry.find(name).ifPresent(definition -> context.stores().condemn(definition.id()));
-            try {
-                registry.delete(name);
-                end(List.of(queue(name)));
-                all().remove(name);
-            } finally {
-                // Pardons the queue where the registry keeps it.
-                settle();
-            }
-        });
-    }
-
-    @Override
-    public void pause(String name, boolean paused) {
+@Override
+public void pause(String name, boolean paused) {
         change(() -> queue(name).pause(paused));
     }
 
     @Override
-    public void put(String name, BridgeMessage message) {
-        StoredMessages.answer(running(name).put(message));
-    }
+    public void putAll(String name, List<BridgeMessage> messages) {
+messages.stream().map(owned(name)::put).toList().forEach(StoredMessages::answer);
+}
+
+@Override
+public List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters) {
+MessageQueue queue = owned(name);
+List<CompletableFuture<Boolean>> writes = letters.stream().map(destination == Destination.BACKLOG ? queue::enqueue : queue::adopt).toList();
+return writes.stream().map(StoredMessages::answer).toList();
+}
+
+/** A leaving queue accepts nothing from peers, because its data is about to be deleted. */
+private MessageQueue owned(String name) {
+if (instances.ownerOf(name) != Owner.THIS) { throw notReady("This instance does not own the queue"); }
+return running(name);
+}
 
     @Override
     public List<ConsumerView> consumers(String name) {
@@ -360,79 +290,17 @@ final class QueueManager extends LifecycleManager<ManagedQueue> implements Messa
 
     @Override
     public CompletableFuture<?> make(QueueTopic topic) {
-        String name = topic.name();
-        MessageQueueSettings settings = topic.filter() == null || topic.shared() || !isOn()
-                ? null
-                : options().autoCreate().settings(name, topic.filter());
-        boolean exists = all().values().stream()
-                .map(queue -> queue.definition().settings())
-                .anyMatch(queue -> name.equals(queue.name()) || name.equals(queue.renamedFrom()));
-        if (settings == null || exists && !beingMade.containsKey(name)) {
-            return CompletableFuture.completedFuture(null);
-        }
-        CompletableFuture<Void> made = new CompletableFuture<>();
-        CompletableFuture<?> present = beingMade.putIfAbsent(name, made);
-        if (present != null) {
-            return present;
-        }
-        if (instances.ownerOf(name) == Owner.THIS) {
-            execute(() -> createFor(settings).thenRun(() -> made.complete(null)));
-        } else {
-            var unused = instances.make(settings).thenRun(() -> made.complete(null));
-        }
-        return made.completeOnTimeout(null, 2 * SUBSCRIBING_PATIENCE.toSeconds(), TimeUnit.SECONDS)
-                .whenComplete((done, failure) -> beingMade.remove(name, made));
-    }
+        return isOn() ? autoCreator.createIfMissing(topic) : CompletableFuture.completedFuture(null);
+}
 
-    private CompletableFuture<Void> createFor(MessageQueueSettings settings) {
-        try {
-            if (!all().containsKey(settings.name())) {
-                add(registry.create(settings));
-                settle();
-            }
-            return subscribed(queue(settings.name()));
-        } catch (QueueRefusedException | StorageException e) {
-            notCreated.warn(suppressed -> log.warn(
-                    "{}: the queue was not made for a subscription: {}; {} more since the last line",
-                    settings.name(),
-                    e.getMessage(),
-                    suppressed));
-            return CompletableFuture.completedFuture(null);
-        }
-    }
+@Override
+public void drain() { if (drain.request()) { super.drain(); } }
 
-    /** Where queues have owners, they go when the list of instances has another one for them, and not before. */
-    @Override
-    public void drain() {
-        drainAsked = true;
-        if (!instances.haveOwners()) {
-            super.drain();
-        }
-    }
+@Override
+public List<Remains> remains() { return drain.progress(super.remains(), here()); }
 
-    @Override
-    public List<Remains> remains() {
-        if (!drainAsked || !instances.haveOwners()) {
-            return super.remains();
-        }
-        Map<String, Remains> drained =
-                super.remains().stream().collect(Collectors.toMap(Remains::name, Function.identity()));
-        return here().map(queue -> drained.getOrDefault(
-                        queue.name(),
-                        new Remains(
-                                queue.name(),
-                                queue.directory(),
-                                queue.view().stats().messages(),
-                                false,
-                                "no other instance has taken it over: mqtt-dq.cluster.peers says which are left")))
-                .toList();
-    }
-
-    /**
-     * Takes and hands out no more, and gives consumers a moment to acknowledge, when the service is told to stop and the listener
-     * still hears its clients: what they acknowledge then need not be delivered again.
-     */
-    @EventListener(ContextClosedEvent.class)
+/** Stops dispatching before the listener closes, so that consumers can still acknowledge their messages in flight. */
+@EventListener(ContextClosedEvent.class)
     void quiesce() {
         CompletableFuture<?> answered = context.subscriptions().quiesce();
         rest(ManagedQueue::quiesce);

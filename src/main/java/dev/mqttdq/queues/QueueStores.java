@@ -46,13 +46,16 @@ final class QueueStores {
         return partitions.begin(directory(definition.id()), id, settings, counters, countFound);
     }
 
-    DeadLetters deadLetters(QueueDefinition definition) {
+    DeadLetters deadLetters(QueueDefinition definition, long maxBytes, java.util.function.Consumer<CompletableFuture<PartitionQueue>> onOpening) {
         LogId log = engine.deadLetterLog(definition.id());
         PartitionId id = new PartitionId("$queue/" + definition.name() + "-dead", 0);
         return new DeadLetters(
                 engine.logs().exists(log),
-                definition.settings().deadLetterBytes(),
-                how -> partitions.begin(log, id, how, new QueueCounters(), false));
+                maxBytes, how -> {
+CompletableFuture<PartitionQueue> opening = partitions.begin(log, id, how, new QueueCounters(), false);
+onOpening.accept(opening);
+return opening;
+});
     }
 
     SentMark sent(String id, @Nullable ToIntFunction<BridgeMessage> priority) {
@@ -63,12 +66,8 @@ final class QueueStores {
         return engine.queueLog(id);
     }
 
-    boolean exists(String id) {
-        return engine.logs().exists(directory(id));
-    }
-
-    boolean hasDeadLetters(String id) {
-        return engine.logs().exists(engine.deadLetterLog(id));
+    /** Whether the queue's log or its dead-letter log exists. */
+boolean exists(String id) { return engine.logs().exists(directory(id)) || engine.logs().exists(engine.deadLetterLog(id));
     }
 
     /** Records the intent to delete a queue, so that the deletion resumes after a crash. Empty, so that it works on a full disk. */
@@ -92,15 +91,10 @@ final class QueueStores {
     /** Deletes a closed queue. */
     void delete(String id) {
         engine.logs().delete(engine.deadLetterLog(id));
-        deleteWaiting(id);
-        pardon(id);
-    }
-
-    /** Deletes a closed queue except its dead letters, and returns whether it has any. */
-    boolean deleteWaiting(String id) {
+        
         engine.logs().delete(directory(id));
         engine.catalog().delete(key(id, SENT));
-        return hasDeadLetters(id);
+        pardon(id);
     }
 
     private static String key(String id, String suffix) {

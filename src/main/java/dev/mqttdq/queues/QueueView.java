@@ -3,7 +3,7 @@ package dev.mqttdq.queues;
 import dev.mqttdq.lifecycle.History;
 
 /** A queue and how it is doing. */
-public record QueueView(QueueDefinition definition, QueueStats stats) {
+public record QueueView(QueueDefinition definition, QueueStats stats, boolean paused) {
 
     /** What is noted of it. */
     History.Sample sample() {

@@ -1,5 +1,7 @@
 package dev.mqttdq.api;
 
+import dev.mqttdq.egress.DeadLetter;
+import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.validation.MessageQueueReader;
@@ -36,7 +38,8 @@ public final class FakeQueues implements MessageQueues, KeptMessages, AutoClosea
     private static final QueueStats NOTHING = new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null);
 
     private final Map<String, QueueStats> stats = new HashMap<>();
-    private final Path directory;
+    private final Map<String, Boolean> pausedByName = new HashMap<>();
+private final Path directory;
     private QueueRegistry registry;
     private int generation;
     private List<String> problems = List.of();
@@ -75,12 +78,14 @@ public final class FakeQueues implements MessageQueues, KeptMessages, AutoClosea
     }
 
     @Override
-    public void pause(String name, boolean paused) {
-        kept(name);
+    public synchronized void pause(String name, boolean paused) { kept(name); pausedByName.put(name, paused);
     }
 
     @Override
-    public void put(String name, BridgeMessage message) {
+    public void putAll(String name, List<BridgeMessage> messages) { throw new UnsupportedOperationException("there are no peers"); }
+
+@Override
+public List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters) {
         throw new UnsupportedOperationException("no other instance has dead letters");
     }
 
@@ -142,7 +147,7 @@ public final class FakeQueues implements MessageQueues, KeptMessages, AutoClosea
 
     synchronized void startAnew(MessageQueueSettings... declared) {
         registry = registry(declared);
-        stats.clear();
+        stats.clear(); pausedByName.clear();
         problems = List.of();
         failure = null;
     }
@@ -217,7 +222,7 @@ public final class FakeQueues implements MessageQueues, KeptMessages, AutoClosea
     }
 
     private QueueView view(QueueDefinition definition) {
-        return new QueueView(definition, stats.getOrDefault(definition.name(), NOTHING));
+        return new QueueView(definition, stats.getOrDefault(definition.name(), NOTHING), pausedByName.getOrDefault(definition.name(), false));
     }
 
     @Override

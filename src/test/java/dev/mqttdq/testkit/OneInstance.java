@@ -1,5 +1,7 @@
 package dev.mqttdq.testkit;
 
+import dev.mqttdq.egress.DeadLetter;
+import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.Entrance;
@@ -42,7 +44,10 @@ public class OneInstance implements Instances {
     }
 
     @Override
-    public CompletableFuture<Boolean> put(String queue, BridgeMessage message) {
+    public CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages) { throw new IllegalStateException("there is nobody to ask"); }
+
+@Override
+public CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters) {
         throw new IllegalStateException("there is nobody to ask");
     }
 

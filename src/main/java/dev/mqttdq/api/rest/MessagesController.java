@@ -1,5 +1,8 @@
 package dev.mqttdq.api.rest;
 
+import java.net.URLEncoder;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.bridge.BridgeOperations;
@@ -52,8 +55,7 @@ abstract class MessagesController {
     @RequestMapping(PluginApi.BASE + "/bridges/{name}/messages")
     static class OfBridges extends MessagesController {
 
-        OfBridges(BridgeOperations bridges) {
-            super(bridges::kept);
+        OfBridges(BridgeOperations bridges, MessageExport export) { super(bridges::kept, export);
         }
     }
 
@@ -61,9 +63,18 @@ abstract class MessagesController {
     @RequestMapping(PluginApi.ROOT + "/queue/{name}/messages")
     static class OfQueues extends MessagesController {
 
-        OfQueues(MessageQueues queues) {
-            super(queues::kept);
-        }
+        private final QueueRouting routing;
+
+OfQueues(MessageQueues queues, MessageExport export, QueueRouting routing) { super(queues::kept, export); this.routing = routing; }
+
+@Override
+MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
+if (routing.isHere(name, request)) { return super.pages(name, state, topic, request); }
+String path = "/queue/%s/messages?payload=full&limit=%d&state=%s&topic=%s".formatted(encode(name), MOST, encode(state), encode(topic));
+return cursor -> routing.read(name, cursor == null ? path : path + "&cursor=" + encode(cursor), request);
+}
+
+private static String encode(String text) { return URLEncoder.encode(text, StandardCharsets.UTF_8); }
     }
 
     private static final Logger log = LoggerFactory.getLogger(MessagesController.class);
@@ -73,9 +84,21 @@ abstract class MessagesController {
 
     private final Function<String, KeptMessages> kept;
 
-    private MessagesController(Function<String, KeptMessages> kept) {
-        this.kept = kept;
-    }
+    private final MessageExport export;
+
+private MessagesController(Function<String, KeptMessages> kept, MessageExport export) { this.kept = kept; this.export = export; }
+
+@GetMapping("/export")
+void export(@PathVariable String name, @RequestParam(defaultValue = "waiting") String state, @RequestParam(defaultValue = "#") String topic,
+ HttpServletRequest request, HttpServletResponse response) throws IOException {
+export.stream(name + "-" + state + ".ndjson", pages(name, state, topic, request), response);
+}
+
+/** Bound to one store, so that a rebuild aborts the export instead of continuing with a meaningless cursor. */
+MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
+StoredMessages messages = messages(name, state);
+return cursor -> json(messages.find(matching(topic), MOST, cursor == null ? null : place(cursor)), state, true, request);
+}
 
     @GetMapping
     ResponseEntity<ObjectNode> list(
@@ -86,18 +109,17 @@ abstract class MessagesController {
             @RequestParam(required = false) @Nullable String cursor,
             @RequestParam(defaultValue = "start") String payload,
             HttpServletRequest request) {
-        boolean hidden =
-                SecurityConfiguration.isViewer(request) && !request.isUserInRole(SecurityConfiguration.PAYLOADS);
-        int most = hidden ? 0 : payload.equals("full") ? Integer.MAX_VALUE : SHOWN_BYTES;
-        Page page = messages(name, state)
-                .find(matching(topic), Math.max(1, Math.min(limit, MOST)), cursor == null ? null : place(cursor));
-        List<ObjectNode> found = page.found().stream()
-                .map(one -> json(one, state.equals(DEAD), most))
-                .toList();
-        return PluginApi.json(PluginApi.object()
-                .putPOJO("messages", found)
-                .putPOJO("cursor", page.next() == null ? null : page.next().toString()));
-    }
+        Page page = messages(name, state).find(matching(topic), Math.max(1, Math.min(limit, MOST)), cursor == null ? null : place(cursor));
+return PluginApi.json(json(page, state, payload.equals("full"), request));
+}
+
+private static ObjectNode json(Page page, String state, boolean fullPayload, HttpServletRequest request) {
+boolean hidden = SecurityConfiguration.isViewer(request) && !request.isUserInRole(SecurityConfiguration.PAYLOADS);
+int most = hidden ? 0 : fullPayload ? Integer.MAX_VALUE : SHOWN_BYTES;
+ObjectNode json = PluginApi.object();
+json.putArray("messages").addAll(page.found().stream().map(one -> json(one, state.equals(DEAD), most)).toList());
+return json.put("cursor", page.next() == null ? null : page.next().toString());
+}
 
     /** Sends dead letters again, behind all that waits. */
     @PostMapping("/resend")
@@ -171,7 +193,8 @@ abstract class MessagesController {
     private static Predicate<BridgeMessage> matching(@Nullable String topic) {
         try {
             TopicFilter filter = new TopicFilter(String.valueOf(topic));
-            return message -> filter.matches(message.topic());
+            // Here "#" means all messages, although in MQTT it excludes topics that start with "$".
+return "#".equals(topic) ? message -> true : message -> filter.matches(message.topic());
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "topic must be a topic filter", e);
         }

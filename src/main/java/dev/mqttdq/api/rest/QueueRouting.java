@@ -1,5 +1,7 @@
 package dev.mqttdq.api.rest;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.cluster.ClusterView.FailedNode;
@@ -74,7 +76,9 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
                 .addPathPatterns(
                         PluginApi.ROOT + "/queue",
                         PluginApi.ROOT + "/queue/**",
-                        PluginApi.ROOT + "/message_queues/queues/*");
+                        PluginApi.ROOT + "/message_queues/queues/*")
+// An export does not fit into one forwarded response, so it reads from the owner page by page.
+.excludePathPatterns(PluginApi.ROOT + "/queue/*/messages/export");
     }
 
     @Override
@@ -105,7 +109,7 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
 
     /** What is deleted at the owner goes also where the queue was before, or that would still be delivered. */
     private void deleteElsewhere(String queue, HttpServletRequest request) {
-        if (request.getMethod().equals("DELETE")) {
+        if (appliesToFormerOwners(request)) {
             for (CompletableFuture<Answer> former : instances.askFormer(queue, passedOn(request, new byte[0]))) {
                 try {
                     former.join();
@@ -119,7 +123,12 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
         }
     }
 
-    private static @Nullable String queue(HttpServletRequest request) {
+    /** Message IDs are offsets in the owner's store. At a former owner they would select different messages. */
+private static boolean appliesToFormerOwners(HttpServletRequest request) {
+return request.getMethod().equals("DELETE") && !(request.getServletPath().endsWith("/messages") && request.getParameter("id") != null);
+}
+
+private static @Nullable String queue(HttpServletRequest request) {
         Map<?, ?> path = (Map<?, ?>) request.getAttribute(HandlerMapping.URI_TEMPLATE_VARIABLES_ATTRIBUTE);
         return path != null && path.get("name") instanceof String name ? name : request.getParameter("name");
     }
@@ -142,12 +151,28 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
                 listener.entrance(request.getServerName().replaceAll("[\\[\\]]", ""))));
     }
 
-    /** A dead letter of another instance, for a queue that is here. */
-    @PostMapping(QueueNode.PUT)
-    ResponseEntity<Void> put(@RequestParam String name, @RequestBody BridgeMessage message) {
-        queues.put(name, message);
-        return ResponseEntity.noContent().build();
-    }
+    /** Whether the queue exists at its owner. Fails if the owner cannot say. */
+boolean exists(String queue, HttpServletRequest request) {
+if (instances.ownerOf(queue) == Owner.THIS) { return queues.find(queue).isPresent(); }
+try {
+read(queue, "/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), request);
+return true;
+} catch (ResponseStatusException e) {
+if (e.getStatusCode().isSameCodeAs(HttpStatus.NOT_FOUND)) { return false; }
+throw e;
+}
+}
+
+/** Sends a GET to the queue's owner with the caller's roles. An error response becomes an exception. */
+JsonNode read(String queue, String path, HttpServletRequest request) {
+Request caller = passedOn(request, new byte[0]);
+Answer answer = ask(queue, new Request("GET", PluginApi.ROOT + path, null, caller.body(), caller.user(), caller.roles()));
+JsonNode body = JSON.readTree(answer.body());
+if (answer.status() != HttpStatus.OK.value()) {
+throw new ResponseStatusException(HttpStatus.valueOf(answer.status()), body.path("message").asString(""));
+}
+return body;
+}
 
     /** Those that this instance has for good. */
     List<QueueView> own() {
@@ -160,7 +185,7 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
     boolean isHere(String queue, HttpServletRequest request) {
         Owner owner = instances.ownerOf(queue);
         if (owner != Owner.THIS && isPassedOn(request)) {
-            if (request.getMethod().equals("DELETE") && queues.find(queue).isPresent()) {
+            if (appliesToFormerOwners(request) && queues.find(queue).isPresent()) {
                 return true;
             }
             throw new ResponseStatusException(
@@ -178,8 +203,11 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
 
     /** What the instance answers that has a queue. */
     Answer ofOwner(String queue, HttpServletRequest request, byte[] body) {
-        try {
-            return instances.ask(queue, passedOn(request, body)).join();
+        return ask(queue, passedOn(request, body));
+}
+
+private Answer ask(String queue, Request request) {
+try { return instances.ask(queue, request).join();
         } catch (CompletionException e) {
             throw new ResponseStatusException(
                     HttpStatus.SERVICE_UNAVAILABLE, "The instance that has the queue is away: " + reason(e), e);

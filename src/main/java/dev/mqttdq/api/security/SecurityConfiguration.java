@@ -82,7 +82,7 @@ public class SecurityConfiguration {
                                 .permitAll()
                                 .requestMatchers(request -> isPeer(request, peers))
                                 .permitAll()
-                                .requestMatchers(QueueNode.PATH, QueueNode.PUT)
+                                .requestMatchers(QueueNode.PATH + "/**")
                                 .hasRole(INSTANCE)
                                 .requestMatchers(request -> !isRead(request) && isViewer(request))
                                 .denyAll()
@@ -129,7 +129,7 @@ public class SecurityConfiguration {
         String path = request.getServletPath();
         return path.startsWith(PluginApi.BASE + "/config") && "true".equals(request.getParameter("dry_run"))
                 || path.matches(PluginApi.BASE + "/remotes/[^/]+/test")
-                || path.equals(QueueNode.PUT);
+                || path.startsWith(QueueNode.PATH);
     }
 
     /** Somebody with the operator's name is the operator. */

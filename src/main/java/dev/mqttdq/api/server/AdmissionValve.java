@@ -1,5 +1,6 @@
 package dev.mqttdq.api.server;
 
+import dev.mqttdq.cluster.QueueNode;
 import dev.mqttdq.api.ApiErrors;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletResponse;
@@ -26,7 +27,10 @@ final class AdmissionValve extends ValveBase {
     /** No honest configuration is longer. */
     private static final int MAX_BODY = 4 << 20;
 
-    private final Semaphore reading;
+    /** A peer's batch can include the largest storable message, a sixteenth of the heap, in Base64. */
+private static final long MAX_PEER_BODY = 2L * MAX_BODY + Runtime.getRuntime().maxMemory() / 8;
+
+private final Semaphore reading;
     private final Semaphore withBody;
     private final Semaphore lingering;
 
@@ -70,7 +74,8 @@ final class AdmissionValve extends ValveBase {
     private void serve(Request request, Response response) throws IOException, ServletException {
         org.apache.coyote.Request raw = request.getCoyoteRequest();
         InputBuffer body = raw.getInputBuffer();
-        raw.setInputBuffer(new BoundedBody(raw, body));
+        boolean fromPeer = String.valueOf(request.getDecodedRequestURI()).startsWith(request.getContextPath() + QueueNode.PATH + "/");
+raw.setInputBuffer(new BoundedBody(raw, body, fromPeer ? MAX_PEER_BODY : MAX_BODY));
         try {
             getNext().invoke(request, response);
         } finally {
@@ -101,13 +106,13 @@ final class AdmissionValve extends ValveBase {
         request.getCoyoteRequest().action(ActionCode.DISABLE_SWALLOW_INPUT, null);
     }
 
-    private record BoundedBody(org.apache.coyote.Request request, InputBuffer body) implements InputBuffer {
+    private record BoundedBody(org.apache.coyote.Request request, InputBuffer body, long limit) implements InputBuffer {
 
         @Override
         public int doRead(ApplicationBufferHandler handler) throws IOException {
-            if (Math.max(request.getContentLengthLong(), request.getBytesRead()) > MAX_BODY) {
+            if (Math.max(request.getContentLengthLong(), request.getBytesRead()) > limit) {
                 throw new ResponseStatusException(
-                        HttpStatus.CONTENT_TOO_LARGE, "The body must have at most " + MAX_BODY + " bytes");
+                        HttpStatus.CONTENT_TOO_LARGE, "The body must have at most " + limit + " bytes");
             }
             return body.doRead(handler);
         }

@@ -1,0 +1,65 @@
+package dev.mqttdq.api.rest;
+
+import tools.jackson.databind.json.JsonMapper;
+import java.util.concurrent.Semaphore;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.OutputStream;
+import org.springframework.web.server.ResponseStatusException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.stereotype.Component;
+import tools.jackson.databind.JsonNode;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.HttpHeaders;
+import java.io.IOException;
+import org.springframework.http.ContentDisposition;
+
+/** Streams stored messages as newline-delimited JSON, holding one page in memory per export. */
+@Component
+final class MessageExport {
+
+    /** Each export occupies a request thread until it ends. */
+    private final Semaphore slots = new Semaphore(4);
+
+    /** Pages in the format of {@code GET …/messages}. */
+    interface Pages {
+        JsonNode read(@Nullable String cursor);
+    }
+
+    void stream(String fileName, Pages pages, HttpServletResponse response) throws IOException {
+        if (!slots.tryAcquire()) {
+            throw new ResponseStatusException(HttpStatus.SERVICE_UNAVAILABLE, "Too many concurrent exports; retry when one has finished");
+        }
+        try {
+            // Read before committing the response, so that an invalid request gets a normal error.
+            JsonNode page = pages.read(null);
+            response.setContentType("application/x-ndjson");
+            response.setHeader(HttpHeaders.CONTENT_DISPOSITION, ContentDisposition.attachment().filename(fileName).build().toString());
+            write(page, response.getOutputStream());
+            while (page.hasNonNull("cursor")) {
+                page = next(fileName, pages, page.path("cursor").asString());
+                write(page, response.getOutputStream());
+            }
+        } finally {
+            slots.release();
+        }
+    }
+
+    private static void write(JsonNode page, OutputStream out) throws IOException {
+        for (JsonNode message : page.path("messages")) {
+            out.write(JsonMapper.shared().writeValueAsBytes(message));
+            out.write('\n');
+        }
+        out.flush();
+    }
+
+    private static JsonNode next(String fileName, Pages pages, String cursor) {
+        try {
+            return pages.read(cursor);
+        } catch (RuntimeException e) {
+            // As a cause it would reach an exception handler, which ends the response normally. The client must see an abort.
+            IllegalStateException abort = new IllegalStateException("Export of " + fileName + " aborted at message " + cursor);
+            abort.addSuppressed(e);
+            throw abort;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package dev.mqttdq.queues;
+
+import dev.mqttdq.config.MessageQueuesSettings;
+import dev.mqttdq.config.MessageQueueSettings;
+/**
+ * Applies changes of queue definitions to the registry and to the running queues. Confined to the manager's thread.
+ *
+ * <p>Deletion is crash-safe: a tombstone is written first, then the registry entry is removed, then the data.
+ */
+final class QueueDefinitions {
+
+    private final QueueRegistry registry;
+    private final QueueStores stores;
+    private final QueueLifecycle queues;
+
+    QueueDefinitions(QueueContext context, QueueLifecycle queues) {
+        this.registry = context.registry();
+        this.stores = context.stores();
+        this.queues = queues;
+    }
+
+    void configure(MessageQueuesSettings settings) {
+        registry.configured(settings);
+        registry.all().forEach(this::apply);
+    }
+
+    void create(MessageQueueSettings settings) {
+        apply(registry.create(settings));
+        queues.reconcile();
+    }
+
+    void rename(String name, String to) {
+        apply(registry.rename(name, to));
+        queues.reconcile();
+    }
+
+    void update(MessageQueueSettings settings) {
+        apply(registry.update(settings));
+        // A new dead_letter_queue may have another owner, which starts periodic forwarding.
+        queues.reconcile();
+    }
+
+    private void apply(QueueDefinition definition) {
+        ManagedQueue present = queues.all().get(definition.name());
+        if (present == null) {
+            queues.register(definition);
+        } else if (!present.definition().equals(definition)) {
+            present.reconfigure(definition);
+        }
+    }
+
+    void delete(ManagedQueue queue) {
+        if (queue.isOpening()) {
+            // Opening can take minutes and cannot be interrupted.
+            throw new QueueRefusedException(QueueRefusedException.Kind.NOT_READY, "Not ready: the queue is still opening");
+        }
+        stores.condemn(queue.definition().id());
+        try {
+            registry.delete(queue.name());
+            queues.stop(queue);
+            queues.all().remove(queue.name());
+        } finally {
+            queues.reconcile();
+        }
+    }
+
+    /** Deletes the data behind each tombstone, or removes the tombstone if the registry still lists its queue. */
+    void completeDeletions() {
+        for (String id : stores.condemned()) {
+            if (registry.all().stream().anyMatch(queue -> queue.id().equals(id))) {
+                stores.pardon(id);
+            } else if (!queues.isStopping(id)) {
+                stores.delete(id);
+            }
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package dev.mqttdq.queues;
+
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.egress.DeadLetters;
+/**
+ * The drain state of this instance's queues. Thread-safe. A queue with an owner unsubscribes only through {@link QueuePlacement},
+ * because until then no other instance receives its messages.
+ */
+final class QueueDrain {
+
+    private final Instances instances;
+    private volatile boolean requested;
+
+    QueueDrain(Instances instances) {
+        this.instances = instances;
+    }
+
+    /** Returns whether the queues may unsubscribe immediately. */
+    boolean request() {
+        requested = true;
+        return !instances.haveOwners();
+    }
+
+    /** Extends the progress of the unsubscribing queues with the local queues whose handover is incomplete. */
+    List<Remains> progress(List<Remains> unsubscribing, Stream<ManagedQueue> local) {
+        if (!requested || !instances.haveOwners()) {
+            return unsubscribing;
+        }
+        Map<String, Remains> byName = unsubscribing.stream().collect(Collectors.toMap(Remains::name, Function.identity()));
+        return local.map(queue -> progress(queue, byName.get(queue.name()))).toList();
+    }
+
+    private static Remains progress(ManagedQueue queue, @Nullable Remains unsubscribing) {
+        if (unsubscribing == null) {
+            return new Remains(queue.name(), queue.directory(), queue.view().stats().messages(), false,
+                    "no other instance has taken it over; remove this instance from mqtt-dq.cluster.peers");
+        }
+        DeadLetters letters = queue.deadLetters();
+        long count = letters == null ? 0 : letters.count();
+        return unsubscribing.drained() && count > 0
+                ? new Remains(queue.name(), queue.directory(), count, true, "its dead letters have not reached the new owner yet")
+                : unsubscribing;
+    }
+}
