@@ -6,6 +6,7 @@ import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.config.reload.DeploymentCheck;
 import dev.mqttdq.message.NearestName;
 import dev.mqttdq.message.Printable;
 import java.io.BufferedReader;
@@ -52,7 +53,7 @@ public final class CommandLine {
 
     private static final String USAGE_TEXT = """
             usage: java -jar mqtt-dq.jar [--mqtt-dq.config-file=FILE] [--SETTING=VALUE]…   runs the service
-                   java -jar mqtt-dq.jar check FILE
+                   java -jar mqtt-dq.jar check FILE [--with-environment [--SETTING=VALUE]…]
                    java -jar mqtt-dq.jar route FILE TOPIC [BROKER]
                    java -jar mqtt-dq.jar import MOSQUITTO.CONF
                    java -jar mqtt-dq.jar drain [--if-leaving] [--deadline=SECONDS] [--port=PORT] [--https]
@@ -84,7 +85,11 @@ public final class CommandLine {
         String command = arguments.length == 0 ? "" : arguments[0];
         try {
             if (command.equals("check") && arguments.length == 2) {
-                return check(arguments[1]);
+                return check(arguments[1], load(arguments[1]));
+            }
+            if (command.equals("check") && arguments.length > 2 && arguments[2].equals("--with-environment")) {
+                List<String> settings = List.of(arguments).subList(3, arguments.length);
+                return check(arguments[1], DeploymentCheck.load(Path.of(arguments[1]), settings, variables));
             }
             if (command.equals("route") && (arguments.length == 3 || arguments.length == 4)) {
                 return route(arguments[1], arguments[2], arguments.length == 4 ? arguments[3] : BrokerSettings.LOCAL);
@@ -141,8 +146,7 @@ public final class CommandLine {
         }
     }
 
-    private int check(String file) {
-        Configuration configuration = load(file);
+    private int check(String file, Configuration configuration) {
         for (Notice notice : configuration.notices()) {
             err.println((notice.level() == Level.ERROR ? "error: " : "warning: ") + notice.text());
         }

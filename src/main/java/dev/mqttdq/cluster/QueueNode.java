@@ -22,13 +22,13 @@ public record QueueNode(
     public static final String PATH = "/api/v5/queues/node";
 
     /** Receives a single dead letter. Only older releases send to it, during a rolling upgrade. */
-public static final String PUT = PATH + "/messages";
+    public static final String PUT = PATH + "/messages";
 
-/** Receives a batch of a former owner's backlog. */
-public static final String BACKLOG = PATH + "/backlog";
+    /** Receives a batch of a former owner's backlog. */
+    public static final String BACKLOG = PATH + "/backlog";
 
-/** Receives a batch of dead letters. */
-public static final String DEAD_LETTERS = PATH + "/dead-letters";
+    /** Receives a batch of dead letters. */
+    public static final String DEAD_LETTERS = PATH + "/dead-letters";
 
     public QueueNode {
         leaving = List.copyOf(leaving);

@@ -1,16 +1,16 @@
 package dev.mqttdq.cluster;
 
-import dev.mqttdq.egress.DeadLetter;
-import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.Entrance;
 import dev.mqttdq.queues.Instances;
+import dev.mqttdq.queues.Instances.Destination;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -259,21 +259,27 @@ final class QueuePeers implements Instances, AutoCloseable {
 
     @Override
     public CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages) {
-return post(queue, QueueNode.BACKLOG, messages).handle((response, failure) -> failure == null);
-}
+        return post(queue, QueueNode.BACKLOG, messages).handle((response, failure) -> failure == null);
+    }
 
-@Override
-public CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters) {
-return post(queue, QueueNode.DEAD_LETTERS + "/" + destination, letters).thenApply(body -> List.of(JSON.readValue(body, Boolean[].class)));
-}
+    @Override
+    public CompletableFuture<List<Boolean>> putDeadLetters(
+            String queue, Destination destination, List<DeadLetter> letters) {
+        return post(queue, QueueNode.DEAD_LETTERS + "/" + destination, letters)
+                .thenApply(body -> List.of(JSON.readValue(body, Boolean[].class)));
+    }
 
-private CompletableFuture<byte[]> post(String queue, String path, Object body) {
-String query = "?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8);
-return ask(queue, request("POST", path + query, JSON.writeValueAsBytes(body))).thenApply(response -> {
-if (response.status() >= 300) { throw new PeerException("HTTP " + response.status() + ": " + new String(response.body(), StandardCharsets.UTF_8)); }
-return response.body();
-});
-}
+    private CompletableFuture<byte[]> post(String queue, String path, Object body) {
+        String query = "?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8);
+        return ask(queue, request("POST", path + query, JSON.writeValueAsBytes(body)))
+                .thenApply(response -> {
+                    if (response.status() >= 300) {
+                        throw new PeerException("HTTP " + response.status() + ": "
+                                + new String(response.body(), StandardCharsets.UTF_8));
+                    }
+                    return response.body();
+                });
+    }
 
     private Request request(String method, String path, byte[] body) {
         return new Request(method, path, "application/json", body, "instance " + self.name(), List.of());

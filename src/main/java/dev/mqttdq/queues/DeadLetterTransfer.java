@@ -1,23 +1,23 @@
 package dev.mqttdq.queues;
 
-import java.util.Set;
-import org.springframework.core.NestedExceptionUtils;
+import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.loop.RepeatedWarning;
-import java.util.WeakHashMap;
-import java.util.List;
-import org.slf4j.LoggerFactory;
+import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.queues.Instances.Owner;
-import java.util.Map;
-import java.util.HashSet;
-import dev.mqttdq.store.StoredMessages.Place;
-import java.util.function.LongSupplier;
-import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.StoredMessages.Found;
+import dev.mqttdq.store.StoredMessages.Place;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
-import dev.mqttdq.egress.DeadLetters;
-import java.util.concurrent.Executor;
-import dev.mqttdq.queues.Instances.Destination;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Sends dead letters to another instance, in order and at least once: each is deleted here after it is stored there. Letters
@@ -64,7 +64,10 @@ final class DeadLetterTransfer {
 
     private void send(ManagedQueue queue, Target target) {
         DeadLetters letters = queue.deadLetters();
-        if (letters == null || letters.count() == 0 || inFlight.contains(queue) || instances.ownerOf(target.queue()) != Owner.ANOTHER) {
+        if (letters == null
+                || letters.count() == 0
+                || inFlight.contains(queue)
+                || instances.ownerOf(target.queue()) != Owner.ANOTHER) {
             return;
         }
         List<Found> batch = nextBatch(queue, letters, target);
@@ -72,22 +75,35 @@ final class DeadLetterTransfer {
             return;
         }
         inFlight.add(queue);
-        var unused = instances.putDeadLetters(target.queue(), target.destination(), batch.stream().map(found -> DeadLetters.letter(found.stored())).toList())
+        var unused = instances
+                .putDeadLetters(
+                        target.queue(),
+                        target.destination(),
+                        batch.stream()
+                                .map(found -> DeadLetters.letter(found.stored()))
+                                .toList())
                 .thenAcceptAsync(accepted -> settle(letters, target, batch, accepted), managerThread)
-                .whenCompleteAsync((done, failure) -> {
-                    inFlight.remove(queue);
-                    if (failure == null) {
-                        send(queue, target);
-                    } else {
-                        warn(queue, target, failure);
-                    }
-                }, managerThread);
+                .whenCompleteAsync(
+                        (done, failure) -> {
+                            inFlight.remove(queue);
+                            if (failure == null) {
+                                send(queue, target);
+                            } else {
+                                warn(queue, target, failure);
+                            }
+                        },
+                        managerThread);
     }
 
     private List<Found> nextBatch(ManagedQueue queue, DeadLetters letters, Target target) {
         Cursor cursor = cursors.get(letters);
         try {
-            return letters.messages().find(any -> true, BATCH_SIZE, cursor != null && cursor.target().equals(target) ? cursor.next() : null).found();
+            return letters.messages()
+                    .find(
+                            any -> true,
+                            BATCH_SIZE,
+                            cursor != null && cursor.target().equals(target) ? cursor.next() : null)
+                    .found();
         } catch (StorageException e) {
             warn(queue, target, e);
             return List.of();
@@ -95,13 +111,20 @@ final class DeadLetterTransfer {
     }
 
     private void settle(DeadLetters letters, Target target, List<Found> batch, List<Boolean> accepted) {
-        letters.messages().delete(IntStream.range(0, batch.size()).filter(accepted::get).mapToObj(index -> batch.get(index).place()).toList());
+        letters.messages()
+                .delete(IntStream.range(0, batch.size())
+                        .filter(accepted::get)
+                        .mapToObj(index -> batch.get(index).place())
+                        .toList());
         Place last = batch.get(batch.size() - 1).place();
         cursors.put(letters, new Cursor(target, new Place(last.partition(), last.offset() + 1)));
     }
 
     private void warn(ManagedQueue queue, Target target, Throwable failure) {
-        failures.warn(suppressed -> log.warn("Queue {}: cannot transfer dead letters to the owner of queue {} ({}); retrying",
-                queue.name(), target.queue(), NestedExceptionUtils.getMostSpecificCause(failure).getMessage()));
+        failures.warn(suppressed -> log.warn(
+                "Queue {}: cannot transfer dead letters to the owner of queue {} ({}); retrying",
+                queue.name(),
+                target.queue(),
+                NestedExceptionUtils.getMostSpecificCause(failure).getMessage()));
     }
 }

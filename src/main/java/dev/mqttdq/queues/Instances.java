@@ -1,8 +1,8 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.ServerAddress;
+import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.TopicHash;
 import java.util.Collections;
@@ -54,18 +54,18 @@ public interface Instances {
     CompletableFuture<Boolean> make(MessageQueueSettings settings);
 
     /** Appends messages in order at the queue's owner, keeping their arrival times. Yields whether all are durable. */
-CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages);
+    CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages);
 
-/** Where a queue stores dead letters from another instance. */
-enum Destination {
-/** As new messages, because it is the sender's {@code dead_letter_queue}. */
-BACKLOG,
-/** As its own dead letters, because the sender is its former owner. */
-DEAD_LETTERS
-}
+    /** Where a queue stores dead letters from another instance. */
+    enum Destination {
+        /** As new messages, because it is the sender's {@code dead_letter_queue}. */
+        BACKLOG,
+        /** As its own dead letters, because the sender is its former owner. */
+        DEAD_LETTERS
+    }
 
-/** Sends dead letters to the queue's owner. Yields for each whether it was accepted, or fails if the batch must be retried. */
-CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters);
+    /** Sends dead letters to the queue's owner. Yields for each whether it was accepted, or fails if the batch must be retried. */
+    CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters);
 
     /** Puts a request to the owner of a queue; fails, with the reason in words, where that does not answer. */
     CompletableFuture<Answer> ask(String queue, Request request);

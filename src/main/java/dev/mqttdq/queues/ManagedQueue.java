@@ -1,6 +1,5 @@
 package dev.mqttdq.queues;
 
-import java.util.concurrent.TimeUnit;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.egress.DeadLetters;
@@ -19,6 +18,7 @@ import java.time.InstantSource;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     static final long SUBSCRIBE_TIMEOUT_SECONDS = 10;
 
-final QueueCounters counters = new QueueCounters();
+    final QueueCounters counters = new QueueCounters();
     final Dispatcher.Counters dispatched = new Dispatcher.Counters();
     private final QueueContext context;
     private volatile QueueDefinition definition;
@@ -103,15 +103,17 @@ final QueueCounters counters = new QueueCounters();
     }
 
     /** False only if the dead letters are readable and empty. Blocks for one read. */
-boolean mayHaveDeadLetters() {
-MessageQueue running = running();
-return running == null || running.mayHaveDeadLetters();
-}
+    boolean mayHaveDeadLetters() {
+        MessageQueue running = running();
+        return running == null || running.mayHaveDeadLetters();
+    }
 
-/** Completes when the queue has subscribed, does not run, or the timeout passes. */
+    /** Completes when the queue has subscribed, does not run, or the timeout passes. */
     CompletableFuture<Void> subscribed() {
         MessageQueue running = running();
-        return running == null ? CompletableFuture.completedFuture(null) : running.subscribed().completeOnTimeout(null, SUBSCRIBE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return running == null
+                ? CompletableFuture.completedFuture(null)
+                : running.subscribed().completeOnTimeout(null, SUBSCRIBE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     QueueDefinition definition() {
@@ -219,7 +221,8 @@ return running == null || running.mayHaveDeadLetters();
                         expired,
                         counters.drop() - expired - replaced,
                         session.subscribed(),
-                        problem(stored, session, silent)), paused);
+                        problem(stored, session, silent)),
+                paused);
     }
 
     /** The worst of what is wrong. */

@@ -1,6 +1,5 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.queues.Instances.Owner;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.DeadLetters;
@@ -16,6 +15,7 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SessionRuntime;
+import dev.mqttdq.queues.Instances.Owner;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
@@ -77,7 +77,7 @@ final class MessageQueue implements Running {
     private final RepeatedWarning gaveUp;
     private final SentMark sent;
     private volatile Ingress ingress;
-private volatile @Nullable CompletableFuture<PartitionQueue> deadLetterStore;
+    private volatile @Nullable CompletableFuture<PartitionQueue> deadLetterStore;
     private boolean leaving;
 
     /** The session at the local broker. It is the queue's own, so that a queue whose disk is full holds back no other. */
@@ -96,7 +96,8 @@ private volatile @Nullable CompletableFuture<PartitionQueue> deadLetterStore;
         String run = Long.toString(runtime.wallClock().millis(), Character.MAX_RADIX);
         String idPrefix = managed.definition().id() + "-" + run + "-";
         intake = new QueueIntake(settings, managed.environment().publisher(), store, enqueued, idPrefix);
-        deadLetters = context.stores().deadLetters(managed.definition(), deadLetterBytes(), opening -> deadLetterStore = opening);
+        deadLetters = context.stores()
+                .deadLetters(managed.definition(), deadLetterBytes(), opening -> deadLetterStore = opening);
         gaveUp = new RepeatedWarning(context.nanoTime());
         sent = context.stores()
                 .sent(
@@ -162,20 +163,25 @@ private volatile @Nullable CompletableFuture<PartitionQueue> deadLetterStore;
     }
 
     private long deadLetterBytes() {
-MessageQueueSettings settings = managed.definition().settings();
-boolean forwarded = settings.deadLetterQueue() != null && context.instances().haveOwners();
-return Math.max(settings.deadLetterBytes(), forwarded ? ON_THE_WAY_BYTES : 0);
-}
+        MessageQueueSettings settings = managed.definition().settings();
+        boolean forwarded =
+                settings.deadLetterQueue() != null && context.instances().haveOwners();
+        return Math.max(settings.deadLetterBytes(), forwarded ? ON_THE_WAY_BYTES : 0);
+    }
 
-/** A store that is still opening or broken looks empty, so the count alone must not justify deleting it. */
-boolean mayHaveDeadLetters() {
-CompletableFuture<PartitionQueue> opening = deadLetterStore;
-if (opening == null) { return false; }
-return !opening.isDone() || opening.isCompletedExceptionally() || opening.join().snapshot().broken()
- || !StoredMessages.answer(opening.join().browse(0, 1, 1)).isEmpty();
-}
+    /** A store that is still opening or broken looks empty, so the count alone must not justify deleting it. */
+    boolean mayHaveDeadLetters() {
+        CompletableFuture<PartitionQueue> opening = deadLetterStore;
+        if (opening == null) {
+            return false;
+        }
+        return !opening.isDone()
+                || opening.isCompletedExceptionally()
+                || opening.join().snapshot().broken()
+                || !StoredMessages.answer(opening.join().browse(0, 1, 1)).isEmpty();
+    }
 
-TopicFilter topicFilter() {
+    TopicFilter topicFilter() {
         return managed.definition().settings().topicFilter();
     }
 
@@ -264,38 +270,45 @@ TopicFilter topicFilter() {
     }
 
     /** Stores a dead letter in a local {@code dead_letter_queue}, or else with this queue. Any thread may call. */
-private void keep(DeadLetter letter, Runnable whenKept) {
-String name = managed.definition().settings().deadLetterQueue();
-MessageQueue other = name == null ? null : context.subscriptions().running(name);
-if (other == null || other == this || context.instances().ownerOf(other.managed.name()) == Owner.ANOTHER) {
-deadLetters.keep(letter, whenKept);
-return;
-}
-var unused = other.enqueue(letter).whenComplete((accepted, failure) -> {
-if (failure == null && accepted) { whenKept.run(); } else { deadLetters.keep(letter, whenKept); }
-});
-}
+    private void keep(DeadLetter letter, Runnable whenKept) {
+        String name = managed.definition().settings().deadLetterQueue();
+        MessageQueue other = name == null ? null : context.subscriptions().running(name);
+        if (other == null || other == this || context.instances().ownerOf(other.managed.name()) == Owner.ANOTHER) {
+            deadLetters.keep(letter, whenKept);
+            return;
+        }
+        var unused = other.enqueue(letter).whenComplete((accepted, failure) -> {
+            if (failure == null && accepted) {
+                whenKept.run();
+            } else {
+                deadLetters.keep(letter, whenKept);
+            }
+        });
+    }
 
-/** Stores a dead letter from this queue's former owner. */
-CompletableFuture<Boolean> adopt(DeadLetter letter) {
-CompletableFuture<Boolean> stored = new CompletableFuture<>();
-keep(letter, () -> stored.complete(true));
-return stored;
-}
+    /** Stores a dead letter from this queue's former owner. */
+    CompletableFuture<Boolean> adopt(DeadLetter letter) {
+        CompletableFuture<Boolean> stored = new CompletableFuture<>();
+        keep(letter, () -> stored.complete(true));
+        return stored;
+    }
 
-/**
- * Enqueues another queue's dead letter as a new message. Yields false if it has no key here, or if it was evicted and this queue
- * forwards its own evictions, which could form a cycle.
- */
-CompletableFuture<Boolean> enqueue(DeadLetter letter) {
-MessageQueueSettings settings = managed.definition().settings();
-boolean mayCycle = letter.reason() != DropReason.MAX_DELIVERIES && settings.deadLetterLimits() && settings.deadLetterQueue() != null;
-CompletableFuture<Void> stored = new CompletableFuture<>();
-boolean accepted = !mayCycle && intake.take(letter.message().arrivingAt(runtime.wallClock().millis()), AppendListener.of(stored));
-return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
-}
+    /**
+     * Enqueues another queue's dead letter as a new message. Yields false if it has no key here, or if it was evicted and this queue
+     * forwards its own evictions, which could form a cycle.
+     */
+    CompletableFuture<Boolean> enqueue(DeadLetter letter) {
+        MessageQueueSettings settings = managed.definition().settings();
+        boolean mayCycle = letter.reason() != DropReason.MAX_DELIVERIES
+                && settings.deadLetterLimits()
+                && settings.deadLetterQueue() != null;
+        CompletableFuture<Void> stored = new CompletableFuture<>();
+        boolean accepted = !mayCycle
+                && intake.take(letter.message().arrivingAt(runtime.wallClock().millis()), AppendListener.of(stored));
+        return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
+    }
 
-/** Done when it is on disk. */
+    /** Done when it is on disk. */
     CompletableFuture<Void> put(BridgeMessage message) {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         if (!intake.take(message, AppendListener.of(stored))) {

@@ -1,11 +1,11 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.egress.DeadLetter;
-import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
+import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.queues.Instances.Destination;
 import java.util.List;
 import java.util.Optional;
 
@@ -35,10 +35,10 @@ public interface MessageQueues {
     void pause(String name, boolean paused);
 
     /** Appends messages in order with their arrival times, and returns when they are durable. */
-void putAll(String name, List<BridgeMessage> messages);
+    void putAll(String name, List<BridgeMessage> messages);
 
-/** Stores dead letters from another instance durably. Returns for each whether it was accepted. */
-List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters);
+    /** Stores dead letters from another instance durably. Returns for each whether it was accepted. */
+    List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters);
 
     /** The messages of a queue; fails where it does not run. */
     KeptMessages kept(String name);

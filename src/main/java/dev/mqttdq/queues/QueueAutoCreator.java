@@ -1,17 +1,18 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.loop.RepeatedWarning;
-import org.slf4j.LoggerFactory;
 import dev.mqttdq.queues.Instances.Owner;
+import dev.mqttdq.store.StorageException;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import dev.mqttdq.store.StorageException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import dev.mqttdq.config.MessageQueueSettings;
-import org.slf4j.Logger;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** Creates queues for subscriptions, at their owners. Concurrent subscriptions share one creation. Thread-safe. */
 final class QueueAutoCreator {
 
@@ -24,7 +25,8 @@ final class QueueAutoCreator {
     private final RepeatedWarning failures;
     private final Map<String, CompletableFuture<?>> pending = new ConcurrentHashMap<>();
 
-    QueueAutoCreator(QueueContext context, QueueLifecycle queues, QueueDefinitions definitions, Executor managerThread) {
+    QueueAutoCreator(
+            QueueContext context, QueueLifecycle queues, QueueDefinitions definitions, Executor managerThread) {
         this.context = context;
         this.queues = queues;
         this.definitions = definitions;
@@ -36,7 +38,8 @@ final class QueueAutoCreator {
     CompletableFuture<?> createIfMissing(QueueTopic topic) {
         String name = topic.name();
         MessageQueueSettings settings = topic.filter() == null || topic.shared()
-                ? null : context.registry().options().autoCreate().settings(name, topic.filter());
+                ? null
+                : context.registry().options().autoCreate().settings(name, topic.filter());
         if (settings == null || exists(name) && !pending.containsKey(name)) {
             return CompletableFuture.completedFuture(null);
         }
@@ -55,7 +58,8 @@ final class QueueAutoCreator {
     }
 
     private boolean exists(String name) {
-        return queues.all().values().stream().map(queue -> queue.definition().settings())
+        return queues.all().values().stream()
+                .map(queue -> queue.definition().settings())
                 .anyMatch(queue -> name.equals(queue.name()) || name.equals(queue.renamedFrom()));
     }
 
@@ -66,7 +70,11 @@ final class QueueAutoCreator {
             }
             return Objects.requireNonNull(queues.all().get(settings.name())).subscribed();
         } catch (QueueRefusedException | StorageException e) {
-            failures.warn(suppressed -> log.warn("Queue {}: auto-creation failed: {}; {} more since the last line", settings.name(), e.getMessage(), suppressed));
+            failures.warn(suppressed -> log.warn(
+                    "Queue {}: auto-creation failed: {}; {} more since the last line",
+                    settings.name(),
+                    e.getMessage(),
+                    suppressed));
             return CompletableFuture.completedFuture(null);
         }
     }

@@ -1,7 +1,8 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.config.MessageQueuesSettings;
+
 /**
  * Applies changes of queue definitions to the registry and to the running queues. Confined to the manager's thread.
  *
@@ -52,7 +53,8 @@ final class QueueDefinitions {
     void delete(ManagedQueue queue) {
         if (queue.isOpening()) {
             // Opening can take minutes and cannot be interrupted.
-            throw new QueueRefusedException(QueueRefusedException.Kind.NOT_READY, "Not ready: the queue is still opening");
+            throw new QueueRefusedException(
+                    QueueRefusedException.Kind.NOT_READY, "Not ready: the queue is still opening");
         }
         stores.condemn(queue.definition().id());
         try {

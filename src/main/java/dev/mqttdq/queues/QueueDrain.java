@@ -1,13 +1,14 @@
 package dev.mqttdq.queues;
 
-import java.util.List;
-import java.util.stream.Collectors;
-import java.util.function.Function;
-import java.util.stream.Stream;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.egress.DeadLetters;
+import dev.mqttdq.lifecycle.DrainReport.Remains;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The drain state of this instance's queues. Thread-safe. A queue with an owner unsubscribes only through {@link QueuePlacement},
  * because until then no other instance receives its messages.
@@ -32,19 +33,29 @@ final class QueueDrain {
         if (!requested || !instances.haveOwners()) {
             return unsubscribing;
         }
-        Map<String, Remains> byName = unsubscribing.stream().collect(Collectors.toMap(Remains::name, Function.identity()));
+        Map<String, Remains> byName =
+                unsubscribing.stream().collect(Collectors.toMap(Remains::name, Function.identity()));
         return local.map(queue -> progress(queue, byName.get(queue.name()))).toList();
     }
 
     private static Remains progress(ManagedQueue queue, @Nullable Remains unsubscribing) {
         if (unsubscribing == null) {
-            return new Remains(queue.name(), queue.directory(), queue.view().stats().messages(), false,
+            return new Remains(
+                    queue.name(),
+                    queue.directory(),
+                    queue.view().stats().messages(),
+                    false,
                     "no other instance has taken it over; remove this instance from mqtt-dq.cluster.peers");
         }
         DeadLetters letters = queue.deadLetters();
         long count = letters == null ? 0 : letters.count();
         return unsubscribing.drained() && count > 0
-                ? new Remains(queue.name(), queue.directory(), count, true, "its dead letters have not reached the new owner yet")
+                ? new Remains(
+                        queue.name(),
+                        queue.directory(),
+                        count,
+                        true,
+                        "its dead letters have not reached the new owner yet")
                 : unsubscribing;
     }
 }

@@ -1,6 +1,7 @@
 package dev.mqttdq.queues;
 
 import java.util.Map;
+
 /** The operations of {@link QueueManager} that its parts need. Only {@link #all} may be called from other threads. */
 interface QueueLifecycle {
 

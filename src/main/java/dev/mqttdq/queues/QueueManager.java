@@ -1,38 +1,29 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.egress.DeadLetter;
-import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Options;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.loop.AllAtOnce;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.queues.Instances.Owner;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
 import dev.mqttdq.store.StoredMessages;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,12 +35,11 @@ import org.springframework.context.event.EventListener;
  * Runs this instance's message queues, and serializes all changes to them on one thread. {@link QueueDefinitions} decides which
  * queues exist, {@link QueuePlacement} where they run, and {@link QueueDrain} when the instance can leave.
  */
-final class QueueManager extends LifecycleManager<ManagedQueue> implements MessageQueues, QueueSubscriptions, QueueLifecycle {
+final class QueueManager extends LifecycleManager<ManagedQueue>
+        implements MessageQueues, QueueSubscriptions, QueueLifecycle {
 
     /** Stopped after the listener, whose clients may acknowledge until it ends. */
     static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 200;
-
-    
 
     private static final Logger log = LoggerFactory.getLogger(QueueManager.class);
 
@@ -58,10 +48,10 @@ final class QueueManager extends LifecycleManager<ManagedQueue> implements Messa
     private final QueueRegistry registry;
     private final List<Runnable> whenChanged = new CopyOnWriteArrayList<>();
     private final QueueDefinitions definitions;
-private final QueueAutoCreator autoCreator;
-private final DeadLetterTransfer deadLetters;
-private final QueuePlacement placement;
-private final QueueDrain drain;
+    private final QueueAutoCreator autoCreator;
+    private final DeadLetterTransfer deadLetters;
+    private final QueuePlacement placement;
+    private final QueueDrain drain;
 
     QueueManager(ConfigurationService configurations, QueueContext context) {
         super(
@@ -75,13 +65,13 @@ private final QueueDrain drain;
         this.context = context;
         instances = context.instances();
         registry = context.registry();
-definitions = new QueueDefinitions(context, this);
-autoCreator = new QueueAutoCreator(context, this, definitions, this::execute);
-deadLetters = new DeadLetterTransfer(instances, this::execute, context.nanoTime());
-placement = new QueuePlacement(context, this, deadLetters);
-drain = new QueueDrain(instances);
-// Registered before startup, so that the API never shows an incomplete list.
-registry.all().forEach(this::register);
+        definitions = new QueueDefinitions(context, this);
+        autoCreator = new QueueAutoCreator(context, this, definitions, this::execute);
+        deadLetters = new DeadLetterTransfer(instances, this::execute, context.nanoTime());
+        placement = new QueuePlacement(context, this, deadLetters);
+        drain = new QueueDrain(instances);
+        // Registered before startup, so that the API never shows an incomplete list.
+        registry.all().forEach(this::register);
         configurations.addListener(this);
         instances.whenChanged(() -> {
             context.subscriptions().follow();
@@ -90,7 +80,7 @@ registry.all().forEach(this::register);
     }
 
     @Override
-public void register(QueueDefinition definition) {
+    public void register(QueueDefinition definition) {
         ManagedQueue added = new ManagedQueue(definition, CommonQueueSettings.of(followed()), context);
         List<ManagedQueue> former = all().values().stream()
                 .filter(queue -> queue.definition().id().equals(definition.id()))
@@ -104,17 +94,26 @@ public void register(QueueDefinition definition) {
         add(added);
     }
 
-@Override
-public void reconcile() { settle(); }
+    @Override
+    public void reconcile() {
+        settle();
+    }
 
-@Override
-public void stop(ManagedQueue queue) { end(List.of(queue)); stay(queue); }
+    @Override
+    public void stop(ManagedQueue queue) {
+        end(List.of(queue));
+        stay(queue);
+    }
 
-@Override
-public boolean isStopping(String id) { return isEnding(context.stores().directory(id)); }
+    @Override
+    public boolean isStopping(String id) {
+        return isEnding(context.stores().directory(id));
+    }
 
-@Override
-public boolean drainQueue(ManagedQueue queue) { return drain(queue); }
+    @Override
+    public boolean drainQueue(ManagedQueue queue) {
+        return drain(queue);
+    }
 
     @Override
     protected boolean hasWork() {
@@ -133,29 +132,30 @@ public boolean drainQueue(ManagedQueue queue) { return drain(queue); }
     protected void follow(Configuration before, Configuration now) {
         CommonQueueSettings environment = CommonQueueSettings.of(now);
         definitions.configure(now.queues());
-if (!environment.equals(CommonQueueSettings.of(before))) {
+        if (!environment.equals(CommonQueueSettings.of(before))) {
             atOnce(all().values(), queue -> queue.renewSession(environment));
         }
     }
 
-    
     @Override
     protected boolean tidy() {
         boolean stored = registry.store();
         boolean placed = false;
         try {
             definitions.completeDeletions();
-placed = placement.advance();
-} catch (StorageException e) {
-log.error("Cannot remove the data of a deleted or moved queue ({}); retrying", e.getMessage());
-}
-whenChanged.forEach(Runnable::run);
-return stored && placed;
-}
+            placed = placement.advance();
+        } catch (StorageException e) {
+            log.error("Cannot remove the data of a deleted or moved queue ({}); retrying", e.getMessage());
+        }
+        whenChanged.forEach(Runnable::run);
+        return stored && placed;
+    }
 
     @Override
     protected Duration interval() {
-        return here().anyMatch(deadLetters::isForwarded) ? BackOff.STEADY : options().gcInterval();
+        return here().anyMatch(deadLetters::isForwarded)
+                ? BackOff.STEADY
+                : options().gcInterval();
     }
 
     @Override
@@ -174,52 +174,58 @@ return stored && placed;
     @Override
     public QueueView create(MessageQueueSettings settings) {
         change(() -> definitions.create(settings));
-return awaitSubscribed(settings.name());
-}
+        return awaitSubscribed(settings.name());
+    }
 
-@Override
-public QueueView rename(String name, String to) {
-change(() -> definitions.rename(name, to));
-return awaitSubscribed(to);
-}
+    @Override
+    public QueueView rename(String name, String to) {
+        change(() -> definitions.rename(name, to));
+        return awaitSubscribed(to);
+    }
 
-private QueueView awaitSubscribed(String name) {
-ManagedQueue queue = queue(name);
-queue.subscribed().join();
-return queue.view();
-}
+    private QueueView awaitSubscribed(String name) {
+        ManagedQueue queue = queue(name);
+        queue.subscribed().join();
+        return queue.view();
+    }
 
-@Override
-public QueueView update(MessageQueueSettings settings) {
-change(() -> definitions.update(settings));
-return queue(settings.name()).view();
-}
+    @Override
+    public QueueView update(MessageQueueSettings settings) {
+        change(() -> definitions.update(settings));
+        return queue(settings.name()).view();
+    }
 
-@Override
-public void delete(String name) { change(() -> definitions.delete(queue(name))); }
+    @Override
+    public void delete(String name) {
+        change(() -> definitions.delete(queue(name)));
+    }
 
-@Override
-public void pause(String name, boolean paused) {
+    @Override
+    public void pause(String name, boolean paused) {
         change(() -> queue(name).pause(paused));
     }
 
     @Override
     public void putAll(String name, List<BridgeMessage> messages) {
-messages.stream().map(owned(name)::put).toList().forEach(StoredMessages::answer);
-}
+        messages.stream().map(owned(name)::put).toList().forEach(StoredMessages::answer);
+    }
 
-@Override
-public List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters) {
-MessageQueue queue = owned(name);
-List<CompletableFuture<Boolean>> writes = letters.stream().map(destination == Destination.BACKLOG ? queue::enqueue : queue::adopt).toList();
-return writes.stream().map(StoredMessages::answer).toList();
-}
+    @Override
+    public List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters) {
+        MessageQueue queue = owned(name);
+        List<CompletableFuture<Boolean>> writes = letters.stream()
+                .map(destination == Destination.BACKLOG ? queue::enqueue : queue::adopt)
+                .toList();
+        return writes.stream().map(StoredMessages::answer).toList();
+    }
 
-/** A leaving queue accepts nothing from peers, because its data is about to be deleted. */
-private MessageQueue owned(String name) {
-if (instances.ownerOf(name) != Owner.THIS) { throw notReady("This instance does not own the queue"); }
-return running(name);
-}
+    /** A leaving queue accepts nothing from peers, because its data is about to be deleted. */
+    private MessageQueue owned(String name) {
+        if (instances.ownerOf(name) != Owner.THIS) {
+            throw notReady("This instance does not own the queue");
+        }
+        return running(name);
+    }
 
     @Override
     public List<ConsumerView> consumers(String name) {
@@ -291,16 +297,22 @@ return running(name);
     @Override
     public CompletableFuture<?> make(QueueTopic topic) {
         return isOn() ? autoCreator.createIfMissing(topic) : CompletableFuture.completedFuture(null);
-}
+    }
 
-@Override
-public void drain() { if (drain.request()) { super.drain(); } }
+    @Override
+    public void drain() {
+        if (drain.request()) {
+            super.drain();
+        }
+    }
 
-@Override
-public List<Remains> remains() { return drain.progress(super.remains(), here()); }
+    @Override
+    public List<Remains> remains() {
+        return drain.progress(super.remains(), here());
+    }
 
-/** Stops dispatching before the listener closes, so that consumers can still acknowledge their messages in flight. */
-@EventListener(ContextClosedEvent.class)
+    /** Stops dispatching before the listener closes, so that consumers can still acknowledge their messages in flight. */
+    @EventListener(ContextClosedEvent.class)
     void quiesce() {
         CompletableFuture<?> answered = context.subscriptions().quiesce();
         rest(ManagedQueue::quiesce);

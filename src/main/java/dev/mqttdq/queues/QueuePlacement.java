@@ -1,10 +1,11 @@
 package dev.mqttdq.queues;
 
-import org.slf4j.LoggerFactory;
 import java.util.HashMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Hands queues over to their owners. Confined to the manager's thread.
  *
@@ -55,7 +56,8 @@ final class QueuePlacement {
 
     private boolean handOver(ManagedQueue queue) {
         QueueDefinition definition = queue.definition();
-        CompletableFuture<Boolean> subscribed = handovers.computeIfAbsent(queue, key -> context.instances().make(definition.settings()));
+        CompletableFuture<Boolean> subscribed =
+                handovers.computeIfAbsent(queue, key -> context.instances().make(definition.settings()));
         if (!subscribed.isDone() || queues.isStopping(definition.id())) {
             return false;
         }

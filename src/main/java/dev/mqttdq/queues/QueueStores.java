@@ -46,16 +46,17 @@ final class QueueStores {
         return partitions.begin(directory(definition.id()), id, settings, counters, countFound);
     }
 
-    DeadLetters deadLetters(QueueDefinition definition, long maxBytes, java.util.function.Consumer<CompletableFuture<PartitionQueue>> onOpening) {
+    DeadLetters deadLetters(
+            QueueDefinition definition,
+            long maxBytes,
+            java.util.function.Consumer<CompletableFuture<PartitionQueue>> onOpening) {
         LogId log = engine.deadLetterLog(definition.id());
         PartitionId id = new PartitionId("$queue/" + definition.name() + "-dead", 0);
-        return new DeadLetters(
-                engine.logs().exists(log),
-                maxBytes, how -> {
-CompletableFuture<PartitionQueue> opening = partitions.begin(log, id, how, new QueueCounters(), false);
-onOpening.accept(opening);
-return opening;
-});
+        return new DeadLetters(engine.logs().exists(log), maxBytes, how -> {
+            CompletableFuture<PartitionQueue> opening = partitions.begin(log, id, how, new QueueCounters(), false);
+            onOpening.accept(opening);
+            return opening;
+        });
     }
 
     SentMark sent(String id, @Nullable ToIntFunction<BridgeMessage> priority) {
@@ -67,7 +68,8 @@ return opening;
     }
 
     /** Whether the queue's log or its dead-letter log exists. */
-boolean exists(String id) { return engine.logs().exists(directory(id)) || engine.logs().exists(engine.deadLetterLog(id));
+    boolean exists(String id) {
+        return engine.logs().exists(directory(id)) || engine.logs().exists(engine.deadLetterLog(id));
     }
 
     /** Records the intent to delete a queue, so that the deletion resumes after a crash. Empty, so that it works on a full disk. */
@@ -91,7 +93,7 @@ boolean exists(String id) { return engine.logs().exists(directory(id)) || engine
     /** Deletes a closed queue. */
     void delete(String id) {
         engine.logs().delete(engine.deadLetterLog(id));
-        
+
         engine.logs().delete(directory(id));
         engine.catalog().delete(key(id, SENT));
         pardon(id);

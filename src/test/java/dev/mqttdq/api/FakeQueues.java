@@ -1,14 +1,14 @@
 package dev.mqttdq.api;
 
-import dev.mqttdq.egress.DeadLetter;
-import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.validation.MessageQueueReader;
+import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.ConsumerView;
+import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueDefinition;
 import dev.mqttdq.queues.QueueRefusedException;
@@ -39,7 +39,7 @@ public final class FakeQueues implements MessageQueues, KeptMessages, AutoClosea
 
     private final Map<String, QueueStats> stats = new HashMap<>();
     private final Map<String, Boolean> pausedByName = new HashMap<>();
-private final Path directory;
+    private final Path directory;
     private QueueRegistry registry;
     private int generation;
     private List<String> problems = List.of();
@@ -78,14 +78,18 @@ private final Path directory;
     }
 
     @Override
-    public synchronized void pause(String name, boolean paused) { kept(name); pausedByName.put(name, paused);
+    public synchronized void pause(String name, boolean paused) {
+        kept(name);
+        pausedByName.put(name, paused);
     }
 
     @Override
-    public void putAll(String name, List<BridgeMessage> messages) { throw new UnsupportedOperationException("there are no peers"); }
+    public void putAll(String name, List<BridgeMessage> messages) {
+        throw new UnsupportedOperationException("there are no peers");
+    }
 
-@Override
-public List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters) {
+    @Override
+    public List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters) {
         throw new UnsupportedOperationException("no other instance has dead letters");
     }
 
@@ -147,7 +151,8 @@ public List<Boolean> putDeadLetters(String name, Destination destination, List<D
 
     synchronized void startAnew(MessageQueueSettings... declared) {
         registry = registry(declared);
-        stats.clear(); pausedByName.clear();
+        stats.clear();
+        pausedByName.clear();
         problems = List.of();
         failure = null;
     }
@@ -222,7 +227,10 @@ public List<Boolean> putDeadLetters(String name, Destination destination, List<D
     }
 
     private QueueView view(QueueDefinition definition) {
-        return new QueueView(definition, stats.getOrDefault(definition.name(), NOTHING), pausedByName.getOrDefault(definition.name(), false));
+        return new QueueView(
+                definition,
+                stats.getOrDefault(definition.name(), NOTHING),
+                pausedByName.getOrDefault(definition.name(), false));
     }
 
     @Override

@@ -1,16 +1,16 @@
 package dev.mqttdq.api;
 
-import dev.mqttdq.message.MessageProperties;
-import java.util.stream.IntStream;
-import dev.mqttdq.message.BridgeMessage;
-import dev.mqttdq.message.Qos;
-import java.io.IOException;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static dev.mqttdq.bridge.BridgeSnapshotBuilder.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
+import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,24 +91,32 @@ class MessagesApiTest {
         assertThat(new Http(port).get(MESSAGES + "?state=dead").statusCode()).isEqualTo(503);
     }
 
-@Test
-void exportsEveryMessageWithItsFullPayload() throws Exception {
-IntStream.range(0, 12_000).forEach(number -> operations.waitingQueue().append("$SYS/" + number, new byte[1]));
+    @Test
+    void exportsEveryMessageWithItsFullPayload() throws Exception {
+        IntStream.range(0, 12_000).forEach(number -> operations.waitingQueue().append("$SYS/" + number, new byte[1]));
 
-HttpResponse<String> export = new Http(port).get(MESSAGES + "/export");
+        HttpResponse<String> export = new Http(port).get(MESSAGES + "/export");
 
-assertThat(export.headers().firstValue("Content-Disposition")).hasValue("attachment; filename=\"to-cloud-waiting.ndjson\"");
-assertThat(export.body().lines()).hasSize(12_003).doesNotHaveDuplicates().allMatch(line -> line.endsWith("\"truncated\":false}"));
-assertThat(new Http(port).get(MESSAGES + "/export?topic=a/%2B").body().lines()).hasSize(2);
-assertThat(new Http(port).get(MESSAGES + "/export?state=lost").statusCode()).isEqualTo(400);
-}
+        assertThat(export.headers().firstValue("Content-Disposition"))
+                .hasValue("attachment; filename=\"to-cloud-waiting.ndjson\"");
+        assertThat(export.body().lines())
+                .hasSize(12_003)
+                .doesNotHaveDuplicates()
+                .allMatch(line -> line.endsWith("\"truncated\":false}"));
+        assertThat(new Http(port).get(MESSAGES + "/export?topic=a/%2B").body().lines())
+                .hasSize(2);
+        assertThat(new Http(port).get(MESSAGES + "/export?state=lost").statusCode())
+                .isEqualTo(400);
+    }
 
-@Test
-void aFailedExportDoesNotLookComplete() {
-BridgeMessage message = new BridgeMessage("a", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
-IntStream.range(0, 1_500).forEach(number -> operations.refused(message, "hung_up 3 0 x"));
-operations.refused(message, "unreadable");
+    @Test
+    void aFailedExportDoesNotLookComplete() {
+        BridgeMessage message =
+                new BridgeMessage("a", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+        IntStream.range(0, 1_500).forEach(number -> operations.refused(message, "hung_up 3 0 x"));
+        operations.refused(message, "unreadable");
 
-assertThatThrownBy(() -> new Http(port).get(MESSAGES + "/export?state=dead")).isInstanceOf(IOException.class);
-}
+        assertThatThrownBy(() -> new Http(port).get(MESSAGES + "/export?state=dead"))
+                .isInstanceOf(IOException.class);
+    }
 }

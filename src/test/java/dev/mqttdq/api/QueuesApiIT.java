@@ -1,8 +1,5 @@
 package dev.mqttdq.api;
 
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.junit.jupiter.api.extension.ExtendWith;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,7 +7,10 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Queues made over REST in the whole service. Its local broker is away: that keeps nobody from making queues. */
 class QueuesApiIT {
@@ -53,13 +53,13 @@ class QueuesApiIT {
         }
     }
 
-@Test
-@ExtendWith(OutputCaptureExtension.class)
-void aTopicFilterCannotForgeALogLine(@TempDir Path data, CapturedOutput output) throws Exception {
-try (RunningService service = new RunningService(data)) {
-service.http().send("POST", "/api/v5/queues", "{\"name\": \"a\", \"topic_filter\": \"a\\nFORGED\"}");
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aTopicFilterCannotForgeALogLine(@TempDir Path data, CapturedOutput output) throws Exception {
+        try (RunningService service = new RunningService(data)) {
+            service.http().send("POST", "/api/v5/queues", "{\"name\": \"a\", \"topic_filter\": \"a\\nFORGED\"}");
 
-assertThat(output.getAll()).contains("a\\nFORGED").doesNotContain("\nFORGED");
-}
-}
+            assertThat(output.getAll()).contains("a\\nFORGED").doesNotContain("\nFORGED");
+        }
+    }
 }

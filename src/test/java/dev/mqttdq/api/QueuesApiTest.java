@@ -56,7 +56,8 @@ class QueuesApiTest {
                 .isEqualTo("{\"name\":\"a.json\",\"topic_filter\":\"orders/#\",\"is_lastvalue\":true,"
                         + "\"key_expression\":\"message.topic\",\"data_retention_period\":604800000,"
                         + "\"dispatch_strategy\":\"random\",\"topic_form\":\"original\","
-                        + "\"limits\":{\"max_message_count\":\"infinity\",\"max_message_bytes\":\"infinity\"," + "\"max_shard_message_bytes\":\"infinity\",\"max_shard_message_count\":\"infinity\"},"
+                        + "\"limits\":{\"max_message_count\":\"infinity\",\"max_message_bytes\":\"infinity\","
+                        + "\"max_shard_message_bytes\":\"infinity\",\"max_shard_message_count\":\"infinity\"},"
                         + "\"consumer_max_inflight\":10,\"redispatch_interval\":100,\"ack_timeout\":0,\"max_deliveries\":-1,"
                         + "\"dead_letter_limits\":false,\"dead_letter_bytes\":\"64MB\","
                         + "\"declared\":false,\"stats\":" + NOTHING + ",\"free_bytes\":0}");
@@ -77,7 +78,8 @@ class QueuesApiTest {
                         "{\"name\":\"all\",\"topic_filter\":\"a/+\",\"is_lastvalue\":false,"
                                 + "\"data_retention_period\":5400000,\"dispatch_strategy\":\"least_inflight\","
                                 + "\"topic_form\":\"original\","
-                                + "\"limits\":{\"max_message_count\":5,\"max_message_bytes\":1048576," + "\"max_shard_message_bytes\":1048576,\"max_shard_message_count\":5},"
+                                + "\"limits\":{\"max_message_count\":5,\"max_message_bytes\":1048576,"
+                                + "\"max_shard_message_bytes\":1048576,\"max_shard_message_count\":5},"
                                 + "\"consumer_max_inflight\":3,\"redispatch_interval\":250,\"ack_timeout\":0,\"max_deliveries\":7,");
     }
 
@@ -426,25 +428,35 @@ class QueuesApiTest {
     }
 
     @Test
-void acceptsEmqxTuningFieldsWithAWarning() throws Exception {
-assertThat(put("/queues/config", "{\"gc_interval\": \"2h\", \"regular_queue_retention_period\": \"1d\", \"auto_create\": {\"lastvalue\": {\"ping_interval\": 1}}}").statusCode()).isEqualTo(204);
-assertThat(get("/queues/config").body()).contains("\"gc_interval\":7200000");
-assertThat(post("/queues", "{\"name\": \"a\", \"topic_filter\": \"t\", \"ping_interval\": \"10s\"}").body()).contains("\"warnings\":[\"ping_interval is accepted");
-assertThat(put("/queue/a", "{\"ping_interval\": 1}").body()).contains("\"warnings\":[\"ping_interval is accepted");
-assertRefusal(put("/queue/a", "{\"pong_interval\": 1}"), 400, "BAD_REQUEST");
-}
+    void acceptsEmqxTuningFieldsWithAWarning() throws Exception {
+        assertThat(put(
+                                "/queues/config",
+                                "{\"gc_interval\": \"2h\", \"regular_queue_retention_period\": \"1d\", \"auto_create\": {\"lastvalue\": {\"ping_interval\": 1}}}")
+                        .statusCode())
+                .isEqualTo(204);
+        assertThat(get("/queues/config").body()).contains("\"gc_interval\":7200000");
+        assertThat(post("/queues", "{\"name\": \"a\", \"topic_filter\": \"t\", \"ping_interval\": \"10s\"}")
+                        .body())
+                .contains("\"warnings\":[\"ping_interval is accepted");
+        assertThat(put("/queue/a", "{\"ping_interval\": 1}").body())
+                .contains("\"warnings\":[\"ping_interval is accepted");
+        assertRefusal(put("/queue/a", "{\"pong_interval\": 1}"), 400, "BAD_REQUEST");
+    }
 
-@ParameterizedTest
-@ValueSource(strings = {"max_message_count", "max_shard_message_count"})
-void anEditedResponseChangesALimitUnderEitherName(String name) throws Exception {
-create("a");
-String edited = get("/queue/a").body().replace(name + "\":\"infinity\"", name + "\":7");
+    @ParameterizedTest
+    @ValueSource(strings = {"max_message_count", "max_shard_message_count"})
+    void anEditedResponseChangesALimitUnderEitherName(String name) throws Exception {
+        create("a");
+        String edited = get("/queue/a").body().replace(name + "\":\"infinity\"", name + "\":7");
 
-assertThat(put("/queue/a", edited).body()).contains("\"max_message_count\":7", "\"max_shard_message_count\":7");
-assertRefusal(put("/queue/a", "{\"limits\": {\"max_message_count\": 1, \"max_shard_message_count\": 2}}"), 400, "BAD_REQUEST");
-}
+        assertThat(put("/queue/a", edited).body()).contains("\"max_message_count\":7", "\"max_shard_message_count\":7");
+        assertRefusal(
+                put("/queue/a", "{\"limits\": {\"max_message_count\": 1, \"max_shard_message_count\": 2}}"),
+                400,
+                "BAD_REQUEST");
+    }
 
-private void create(String name) throws Exception {
+    private void create(String name) throws Exception {
         assertThat(post("/queues", "{\"name\": \"%s\", \"topic_filter\": \"t\"}".formatted(name))
                         .statusCode())
                 .isEqualTo(200);

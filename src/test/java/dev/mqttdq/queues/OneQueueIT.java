@@ -1,9 +1,5 @@
 package dev.mqttdq.queues;
 
-import tools.jackson.databind.JsonNode;
-import java.time.Instant;
-import java.nio.charset.StandardCharsets;
-import dev.mqttdq.testkit.QueuesApi;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +11,7 @@ import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.QueueConsumer;
 import dev.mqttdq.testkit.QueueCounts;
+import dev.mqttdq.testkit.QueuesApi;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.WireClient;
@@ -22,6 +19,7 @@ import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,12 +30,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Three instances: each queue is one, wherever its consumers are connected and whoever is asked about it. The listener of the second
@@ -324,88 +323,127 @@ class OneQueueIT {
     }
 
     @Test
-void aMoveKeepsDeadLettersReachableAndDeletingByIdAffectsOnlyTheOwner() {
-QueueNode former = nodes.get(2);
-String queue = nameAt(former, "letters");
-String path = "/queue/" + queue + "/messages";
-former.queues().createRegular(queue, "letters/#", "\"limits\": {\"max_message_count\": 3}, \"dead_letter_limits\": true");
-publish("letters/old", 5);
-await().until(() -> messages(path + "?state=dead").size() == 2);
-JsonNode letters = messages(path + "?state=dead");
-List<Integer> ports = nodes.stream().map(node -> node.process().port()).toList();
-try {
-tell(ports.subList(0, 2));
-await().atMost(PATIENCE).untilAsserted(() -> {
-assertThat(former.queues().counts(queue).enqueued()).isZero();
-assertThat(messages(path + "?state=dead")).isEqualTo(letters);
-});
+    void aMoveKeepsDeadLettersReachableAndDeletingByIdAffectsOnlyTheOwner() {
+        QueueNode former = nodes.get(2);
+        String queue = nameAt(former, "letters");
+        String path = "/queue/" + queue + "/messages";
+        former.queues()
+                .createRegular(
+                        queue, "letters/#", "\"limits\": {\"max_message_count\": 3}, \"dead_letter_limits\": true");
+        publish("letters/old", 5);
+        await().until(() -> messages(path + "?state=dead").size() == 2);
+        JsonNode letters = messages(path + "?state=dead");
+        List<Integer> ports = nodes.stream().map(node -> node.process().port()).toList();
+        try {
+            tell(ports.subList(0, 2));
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                assertThat(former.queues().counts(queue).enqueued()).isZero();
+                assertThat(messages(path + "?state=dead")).isEqualTo(letters);
+            });
 
-assertThat(former.queues().send("DELETE", path + "?id=0-2&id=0-3&id=0-4", "").body()).isEqualTo("{\"deleted\":0}");
-assertThat(former.queues().send("POST", path + "/resend?topic=%23", "").body()).isEqualTo("{\"resent\":2}");
-try (QueueConsumer consumer = nodes.get(0).consume("mqttv5", queue)) {
-assertThat(consumer.awaitLines(5).numbers()).containsExactlyInAnyOrder(0L, 1L, 2L, 3L, 4L);
-}
-} finally {
-tell(ports);
-await().atMost(PATIENCE).until(() -> nodes.stream().allMatch(node -> node.queues().exists(queue)));
-}
-}
+            assertThat(former.queues()
+                            .send("DELETE", path + "?id=0-2&id=0-3&id=0-4", "")
+                            .body())
+                    .isEqualTo("{\"deleted\":0}");
+            assertThat(former.queues()
+                            .send("POST", path + "/resend?topic=%23", "")
+                            .body())
+                    .isEqualTo("{\"resent\":2}");
+            try (QueueConsumer consumer = nodes.get(0).consume("mqttv5", queue)) {
+                assertThat(consumer.awaitLines(5).numbers()).containsExactlyInAnyOrder(0L, 1L, 2L, 3L, 4L);
+            }
+        } finally {
+            tell(ports);
+            await().atMost(PATIENCE)
+                    .until(() -> nodes.stream().allMatch(node -> node.queues().exists(queue)));
+        }
+    }
 
-@Test
-void aNameHeldByAnotherInstanceIsTaken() {
-String first = nameAt(nodes.get(0), "first");
-String second = nameAt(nodes.get(1), "second");
-QueuesApi api = nodes.get(2).queues();
-api.createRegular(first, "first/#", "");
-api.createRegular(second, "second/#", "");
+    @Test
+    void aNameHeldByAnotherInstanceIsTaken() {
+        String first = nameAt(nodes.get(0), "first");
+        String second = nameAt(nodes.get(1), "second");
+        QueuesApi api = nodes.get(2).queues();
+        api.createRegular(first, "first/#", "");
+        api.createRegular(second, "second/#", "");
 
-assertThat(api.send("POST", "/queue/" + first + "/rename?to=" + second, "").body()).contains("ALREADY_EXISTS");
-assertThat(api.send("POST", "/queues", "{\"name\": \"%s\", \"topic_filter\": \"a\", \"renamed_from\": \"%s\"}".formatted(nameAt(nodes.get(0), "third"), second)).statusCode()).isEqualTo(400);
-assertThat(api.send("POST", "/queues", "{\"name\": \"%s\", \"topic_filter\": \"a\"}".formatted(nameAt(nodes.get(0), "in valid"))).statusCode()).isEqualTo(400);
-assertThat(api.send("PUT", "/queue/" + first, api.send("GET", "/queue/" + first, "").body()).statusCode()).isEqualTo(200);
-}
+        assertThat(api.send("POST", "/queue/" + first + "/rename?to=" + second, "")
+                        .body())
+                .contains("ALREADY_EXISTS");
+        assertThat(api.send(
+                                "POST",
+                                "/queues",
+                                "{\"name\": \"%s\", \"topic_filter\": \"a\", \"renamed_from\": \"%s\"}"
+                                        .formatted(nameAt(nodes.get(0), "third"), second))
+                        .statusCode())
+                .isEqualTo(400);
+        assertThat(api.send(
+                                "POST",
+                                "/queues",
+                                "{\"name\": \"%s\", \"topic_filter\": \"a\"}"
+                                        .formatted(nameAt(nodes.get(0), "in valid")))
+                        .statusCode())
+                .isEqualTo(400);
+        assertThat(api.send(
+                                "PUT",
+                                "/queue/" + first,
+                                api.send("GET", "/queue/" + first, "").body())
+                        .statusCode())
+                .isEqualTo(200);
+    }
 
-@Test
-void aRemoteDeadLetterQueueReceivesEvictedAndLargeMessagesAsNew() {
-String queue = nameAt(nodes.get(0), "evicting");
-String dead = nameAt(nodes.get(1), "evicted");
-QueuesApi api = nodes.get(2).queues();
-api.createRegular(queue, "evicting/#", "\"data_retention_period\": 1, \"dead_letter_limits\": true, \"dead_letter_queue\": \"%s\"".formatted(dead));
-try (Publisher publisher = Publisher.to(local)) {
-publisher.publish("evicting/large", new byte[3_500_000], 1, false, new MqttProperties());
-publisher.publish("evicting/small", 1);
-assertThat(publisher.awaitAcknowledged()).isZero();
-}
-api.await(queue, counts -> counts.enqueued() == 2 && counts.messages() == 0);
-Instant evicted = Instant.now();
+    @Test
+    void aRemoteDeadLetterQueueReceivesEvictedAndLargeMessagesAsNew() {
+        String queue = nameAt(nodes.get(0), "evicting");
+        String dead = nameAt(nodes.get(1), "evicted");
+        QueuesApi api = nodes.get(2).queues();
+        api.createRegular(
+                queue,
+                "evicting/#",
+                "\"data_retention_period\": 1, \"dead_letter_limits\": true, \"dead_letter_queue\": \"%s\""
+                        .formatted(dead));
+        try (Publisher publisher = Publisher.to(local)) {
+            publisher.publish("evicting/large", new byte[3_500_000], 1, false, new MqttProperties());
+            publisher.publish("evicting/small", 1);
+            assertThat(publisher.awaitAcknowledged()).isZero();
+        }
+        api.await(queue, counts -> counts.enqueued() == 2 && counts.messages() == 0);
+        Instant evicted = Instant.now();
 
-api.createRegular(dead, "nothing/else", "");
+        api.createRegular(dead, "nothing/else", "");
 
-api.await(dead, counts -> counts.messages() == 2);
-JsonNode arrived = messages("/queue/" + dead + "/messages");
-assertThat(arrived.findValuesAsString("topic")).containsExactly("evicting/large", "evicting/small");
-assertThat(arrived.findValuesAsString("time")).allMatch(time -> Instant.parse(time).isAfter(evicted));
-await().until(() -> messages("/queue/" + queue + "/messages?state=dead").isEmpty());
-}
+        api.await(dead, counts -> counts.messages() == 2);
+        JsonNode arrived = messages("/queue/" + dead + "/messages");
+        assertThat(arrived.findValuesAsString("topic")).containsExactly("evicting/large", "evicting/small");
+        assertThat(arrived.findValuesAsString("time"))
+                .allMatch(time -> Instant.parse(time).isAfter(evicted));
+        await().until(() -> messages("/queue/" + queue + "/messages?state=dead").isEmpty());
+    }
 
-@Test
-void anyInstanceExportsTheWholeQueue() {
-String queue = nameAt(nodes.get(0), "export");
-nodes.get(0).queues().createRegular(queue, "export/#", "");
-publish("export/t", 2100);
-nodes.get(0).queues().await(queue, counts -> counts.messages() == 2100);
+    @Test
+    void anyInstanceExportsTheWholeQueue() {
+        String queue = nameAt(nodes.get(0), "export");
+        nodes.get(0).queues().createRegular(queue, "export/#", "");
+        publish("export/t", 2100);
+        nodes.get(0).queues().await(queue, counts -> counts.messages() == 2100);
 
-assertThat(nodes).allSatisfy(node -> assertThat(node.queues().send("GET", "/queue/" + queue + "/messages/export", "").body().lines()).hasSize(2100).doesNotHaveDuplicates());
-}
+        assertThat(nodes)
+                .allSatisfy(node -> assertThat(node.queues()
+                                .send("GET", "/queue/" + queue + "/messages/export", "")
+                                .body()
+                                .lines())
+                        .hasSize(2100)
+                        .doesNotHaveDuplicates());
+    }
 
-private JsonNode messages(String path) { return ServiceProcess.parse(nodes.get(0).queues().send("GET", path, "")).path("messages"); }
+    private JsonNode messages(String path) {
+        return ServiceProcess.parse(nodes.get(0).queues().send("GET", path, "")).path("messages");
+    }
 
-private void tell(List<Integer> ports) {
+    private void tell(List<Integer> ports) {
         QueueNode.list(list, ports);
         nodes.forEach(node -> assertThat(
                         node.process().managementPost("/actuator/refresh", "").statusCode())
                 .isEqualTo(200));
     }
-
-
 }

@@ -149,8 +149,8 @@ class QueueManagerTest {
         configurations.reload().join();
         manager.start();
         await().atMost(Duration.ofSeconds(60)).until(() -> manager.queues().size() == 2);
-// A queue that has not opened yet has nothing to hand over.
-await().until(() -> manager.all().values().stream().allMatch(queue -> queue.deadLetters() != null));
+        // A queue that has not opened yet has nothing to hand over.
+        await().until(() -> manager.all().values().stream().allMatch(queue -> queue.deadLetters() != null));
         instances.have("a", "b");
         awaitDraining("a", "b");
         instances.have("b");

@@ -1,11 +1,11 @@
 package dev.mqttdq.testkit;
 
-import dev.mqttdq.egress.DeadLetter;
-import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.Entrance;
 import dev.mqttdq.queues.Instances;
+import dev.mqttdq.queues.Instances.Destination;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -44,10 +44,13 @@ public class OneInstance implements Instances {
     }
 
     @Override
-    public CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages) { throw new IllegalStateException("there is nobody to ask"); }
+    public CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages) {
+        throw new IllegalStateException("there is nobody to ask");
+    }
 
-@Override
-public CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters) {
+    @Override
+    public CompletableFuture<List<Boolean>> putDeadLetters(
+            String queue, Destination destination, List<DeadLetter> letters) {
         throw new IllegalStateException("there is nobody to ask");
     }
 

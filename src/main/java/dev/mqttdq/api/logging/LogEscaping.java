@@ -1,18 +1,18 @@
 package dev.mqttdq.api.logging;
 
-import java.util.List;
-import org.slf4j.LoggerFactory;
-import java.util.regex.Matcher;
-import java.util.stream.Collectors;
-import java.util.regex.Pattern;
-import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.pattern.ClassicConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.logging.LoggingApplicationListener;
 import org.springframework.boot.logging.logback.ExtendedWhitespaceThrowableProxyConverter;
@@ -26,12 +26,14 @@ import org.springframework.core.annotation.Order;
 @Order(LoggingApplicationListener.DEFAULT_ORDER + 1)
 final class LogEscaping implements ApplicationListener<ApplicationEnvironmentPreparedEvent> {
 
-    private static final Pattern UNSAFE = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\x{202A}-\\x{202E}\\x{2066}-\\x{2069}]");
+    private static final Pattern UNSAFE =
+            Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\x{202A}-\\x{202E}\\x{2066}-\\x{2069}]");
 
     @Override
     public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
-            context.getLoggerList().forEach(logger -> logger.iteratorForAppenders().forEachRemaining(LogEscaping::install));
+            context.getLoggerList()
+                    .forEach(logger -> logger.iteratorForAppenders().forEachRemaining(LogEscaping::install));
         }
     }
 
@@ -48,17 +50,20 @@ final class LogEscaping implements ApplicationListener<ApplicationEnvironmentPre
         var converters = layout.getInstanceConverterMap();
         List.of("m", "msg", "message").forEach(word -> converters.put(word, MessageConverter::new));
         List.of("t", "thread").forEach(word -> converters.put(word, ThreadConverter::new));
-        List.of("wEx", "wex", "ex", "xEx", "exception", "throwable").forEach(word -> converters.put(word, ExceptionConverter::new));
+        List.of("wEx", "wex", "ex", "xEx", "exception", "throwable")
+                .forEach(word -> converters.put(word, ExceptionConverter::new));
         layout.start();
     }
 
     private static String escape(String text) {
-        return UNSAFE.matcher(text).replaceAll(match -> Matcher.quoteReplacement(switch (match.group()) {
-            case "\n" -> "\\n";
-            case "\r" -> "\\r";
-            case "\t" -> "\t";
-            default -> "\\u%04x".formatted((int) match.group().charAt(0));
-        }));
+        return UNSAFE.matcher(text)
+                .replaceAll(match -> Matcher.quoteReplacement(
+                        switch (match.group()) {
+                            case "\n" -> "\\n";
+                            case "\r" -> "\\r";
+                            case "\t" -> "\t";
+                            default -> "\\u%04x".formatted((int) match.group().charAt(0));
+                        }));
     }
 
     /** Keeps intended line breaks. The indentation stops a line from passing for a new log entry. */
@@ -71,14 +76,18 @@ final class LogEscaping implements ApplicationListener<ApplicationEnvironmentPre
         public String convert(ILoggingEvent event) {
             String message = String.valueOf(event.getFormattedMessage());
             // Boot's startup reports span several lines by design, as does a format string with a line break.
-boolean multiline = event.getLoggerName().startsWith("org.springframework.boot.") || event.getArgumentArray() != null && String.valueOf(event.getMessage()).contains("\n");
-return multiline ? indent(message) : escape(message);
+            boolean multiline = event.getLoggerName().startsWith("org.springframework.boot.")
+                    || event.getArgumentArray() != null
+                            && String.valueOf(event.getMessage()).contains("\n");
+            return multiline ? indent(message) : escape(message);
         }
     }
 
     private static final class ThreadConverter extends ClassicConverter {
         @Override
-        public String convert(ILoggingEvent event) { return escape(event.getThreadName()); }
+        public String convert(ILoggingEvent event) {
+            return escape(event.getThreadName());
+        }
     }
 
     private static final class ExceptionConverter extends ExtendedWhitespaceThrowableProxyConverter {

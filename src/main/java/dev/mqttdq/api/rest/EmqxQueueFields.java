@@ -1,20 +1,29 @@
 package dev.mqttdq.api.rest;
 
-import java.util.Set;
-import java.util.List;
-import java.util.LinkedHashMap;
-import java.util.Objects;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+
 /** Adapts JSON bodies so that clients written for EMQX's queue API work unchanged. */
 final class EmqxQueueFields {
 
     /** Tuning of EMQX's own storage and consumer processes. */
-    private static final Set<String> UNSUPPORTED = Set.of("regular_queue_retention_period", "ping_interval", "consumer_max_inactive",
-            "consumer_persistence_interval", "busy_session_retry_interval", "local_max_inflight", "stream_max_buffer_size", "stream_max_unacked");
+    private static final Set<String> UNSUPPORTED = Set.of(
+            "regular_queue_retention_period",
+            "ping_interval",
+            "consumer_max_inactive",
+            "consumer_persistence_interval",
+            "busy_session_retry_interval",
+            "local_max_inflight",
+            "stream_max_buffer_size",
+            "stream_max_unacked");
 
-    private static final Map<String, String> LIMIT_ALIASES = new TreeMap<>(Map.of("max_message_count", "max_shard_message_count", "max_message_bytes", "max_shard_message_bytes"));
+    private static final Map<String, String> LIMIT_ALIASES = new TreeMap<>(
+            Map.of("max_message_count", "max_shard_message_count", "max_message_bytes", "max_shard_message_bytes"));
 
     private EmqxQueueFields() {}
 

@@ -1,17 +1,17 @@
 package dev.mqttdq.api.rest;
 
-import tools.jackson.databind.json.JsonMapper;
-import java.util.concurrent.Semaphore;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.OutputStream;
-import org.springframework.web.server.ResponseStatusException;
-import org.jspecify.annotations.Nullable;
-import org.springframework.stereotype.Component;
-import tools.jackson.databind.JsonNode;
-import org.springframework.http.HttpStatus;
-import org.springframework.http.HttpHeaders;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.ContentDisposition;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.stereotype.Component;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Streams stored messages as newline-delimited JSON, holding one page in memory per export. */
 @Component
@@ -27,13 +27,16 @@ final class MessageExport {
 
     void stream(String fileName, Pages pages, HttpServletResponse response) throws IOException {
         if (!slots.tryAcquire()) {
-            throw new ResponseStatusException(HttpStatus.SERVICE_UNAVAILABLE, "Too many concurrent exports; retry when one has finished");
+            throw new ResponseStatusException(
+                    HttpStatus.SERVICE_UNAVAILABLE, "Too many concurrent exports; retry when one has finished");
         }
         try {
             // Read before committing the response, so that an invalid request gets a normal error.
             JsonNode page = pages.read(null);
             response.setContentType("application/x-ndjson");
-            response.setHeader(HttpHeaders.CONTENT_DISPOSITION, ContentDisposition.attachment().filename(fileName).build().toString());
+            response.setHeader(
+                    HttpHeaders.CONTENT_DISPOSITION,
+                    ContentDisposition.attachment().filename(fileName).build().toString());
             write(page, response.getOutputStream());
             while (page.hasNonNull("cursor")) {
                 page = next(fileName, pages, page.path("cursor").asString());
@@ -56,8 +59,10 @@ final class MessageExport {
         try {
             return pages.read(cursor);
         } catch (RuntimeException e) {
-            // As a cause it would reach an exception handler, which ends the response normally. The client must see an abort.
-            IllegalStateException abort = new IllegalStateException("Export of " + fileName + " aborted at message " + cursor);
+            // As a cause it would reach an exception handler, which ends the response normally. The client must see an
+            // abort.
+            IllegalStateException abort =
+                    new IllegalStateException("Export of " + fileName + " aborted at message " + cursor);
             abort.addSuppressed(e);
             throw abort;
         }

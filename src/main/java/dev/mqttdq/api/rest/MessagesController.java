@@ -1,8 +1,5 @@
 package dev.mqttdq.api.rest;
 
-import java.net.URLEncoder;
-import jakarta.servlet.http.HttpServletResponse;
-import java.io.IOException;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.bridge.BridgeOperations;
@@ -18,6 +15,9 @@ import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StoredMessages.Page;
 import dev.mqttdq.store.StoredMessages.Place;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CoderResult;
@@ -55,7 +55,8 @@ abstract class MessagesController {
     @RequestMapping(PluginApi.BASE + "/bridges/{name}/messages")
     static class OfBridges extends MessagesController {
 
-        OfBridges(BridgeOperations bridges, MessageExport export) { super(bridges::kept, export);
+        OfBridges(BridgeOperations bridges, MessageExport export) {
+            super(bridges::kept, export);
         }
     }
 
@@ -65,16 +66,24 @@ abstract class MessagesController {
 
         private final QueueRouting routing;
 
-OfQueues(MessageQueues queues, MessageExport export, QueueRouting routing) { super(queues::kept, export); this.routing = routing; }
+        OfQueues(MessageQueues queues, MessageExport export, QueueRouting routing) {
+            super(queues::kept, export);
+            this.routing = routing;
+        }
 
-@Override
-MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
-if (routing.isHere(name, request)) { return super.pages(name, state, topic, request); }
-String path = "/queue/%s/messages?payload=full&limit=%d&state=%s&topic=%s".formatted(encode(name), MOST, encode(state), encode(topic));
-return cursor -> routing.read(name, cursor == null ? path : path + "&cursor=" + encode(cursor), request);
-}
+        @Override
+        MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
+            if (routing.isHere(name, request)) {
+                return super.pages(name, state, topic, request);
+            }
+            String path = "/queue/%s/messages?payload=full&limit=%d&state=%s&topic=%s"
+                    .formatted(encode(name), MOST, encode(state), encode(topic));
+            return cursor -> routing.read(name, cursor == null ? path : path + "&cursor=" + encode(cursor), request);
+        }
 
-private static String encode(String text) { return URLEncoder.encode(text, StandardCharsets.UTF_8); }
+        private static String encode(String text) {
+            return URLEncoder.encode(text, StandardCharsets.UTF_8);
+        }
     }
 
     private static final Logger log = LoggerFactory.getLogger(MessagesController.class);
@@ -86,19 +95,28 @@ private static String encode(String text) { return URLEncoder.encode(text, Stand
 
     private final MessageExport export;
 
-private MessagesController(Function<String, KeptMessages> kept, MessageExport export) { this.kept = kept; this.export = export; }
+    private MessagesController(Function<String, KeptMessages> kept, MessageExport export) {
+        this.kept = kept;
+        this.export = export;
+    }
 
-@GetMapping("/export")
-void export(@PathVariable String name, @RequestParam(defaultValue = "waiting") String state, @RequestParam(defaultValue = "#") String topic,
- HttpServletRequest request, HttpServletResponse response) throws IOException {
-export.stream(name + "-" + state + ".ndjson", pages(name, state, topic, request), response);
-}
+    @GetMapping("/export")
+    void export(
+            @PathVariable String name,
+            @RequestParam(defaultValue = "waiting") String state,
+            @RequestParam(defaultValue = "#") String topic,
+            HttpServletRequest request,
+            HttpServletResponse response)
+            throws IOException {
+        export.stream(name + "-" + state + ".ndjson", pages(name, state, topic, request), response);
+    }
 
-/** Bound to one store, so that a rebuild aborts the export instead of continuing with a meaningless cursor. */
-MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
-StoredMessages messages = messages(name, state);
-return cursor -> json(messages.find(matching(topic), MOST, cursor == null ? null : place(cursor)), state, true, request);
-}
+    /** Bound to one store, so that a rebuild aborts the export instead of continuing with a meaningless cursor. */
+    MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
+        StoredMessages messages = messages(name, state);
+        return cursor ->
+                json(messages.find(matching(topic), MOST, cursor == null ? null : place(cursor)), state, true, request);
+    }
 
     @GetMapping
     ResponseEntity<ObjectNode> list(
@@ -109,17 +127,22 @@ return cursor -> json(messages.find(matching(topic), MOST, cursor == null ? null
             @RequestParam(required = false) @Nullable String cursor,
             @RequestParam(defaultValue = "start") String payload,
             HttpServletRequest request) {
-        Page page = messages(name, state).find(matching(topic), Math.max(1, Math.min(limit, MOST)), cursor == null ? null : place(cursor));
-return PluginApi.json(json(page, state, payload.equals("full"), request));
-}
+        Page page = messages(name, state)
+                .find(matching(topic), Math.max(1, Math.min(limit, MOST)), cursor == null ? null : place(cursor));
+        return PluginApi.json(json(page, state, payload.equals("full"), request));
+    }
 
-private static ObjectNode json(Page page, String state, boolean fullPayload, HttpServletRequest request) {
-boolean hidden = SecurityConfiguration.isViewer(request) && !request.isUserInRole(SecurityConfiguration.PAYLOADS);
-int most = hidden ? 0 : fullPayload ? Integer.MAX_VALUE : SHOWN_BYTES;
-ObjectNode json = PluginApi.object();
-json.putArray("messages").addAll(page.found().stream().map(one -> json(one, state.equals(DEAD), most)).toList());
-return json.put("cursor", page.next() == null ? null : page.next().toString());
-}
+    private static ObjectNode json(Page page, String state, boolean fullPayload, HttpServletRequest request) {
+        boolean hidden =
+                SecurityConfiguration.isViewer(request) && !request.isUserInRole(SecurityConfiguration.PAYLOADS);
+        int most = hidden ? 0 : fullPayload ? Integer.MAX_VALUE : SHOWN_BYTES;
+        ObjectNode json = PluginApi.object();
+        json.putArray("messages")
+                .addAll(page.found().stream()
+                        .map(one -> json(one, state.equals(DEAD), most))
+                        .toList());
+        return json.put("cursor", page.next() == null ? null : page.next().toString());
+    }
 
     /** Sends dead letters again, behind all that waits. */
     @PostMapping("/resend")
@@ -194,7 +217,7 @@ return json.put("cursor", page.next() == null ? null : page.next().toString());
         try {
             TopicFilter filter = new TopicFilter(String.valueOf(topic));
             // Here "#" means all messages, although in MQTT it excludes topics that start with "$".
-return "#".equals(topic) ? message -> true : message -> filter.matches(message.topic());
+            return "#".equals(topic) ? message -> true : message -> filter.matches(message.topic());
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "topic must be a topic filter", e);
         }

@@ -1,13 +1,10 @@
 package dev.mqttdq.api.rest;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.cluster.ClusterView.FailedNode;
 import dev.mqttdq.cluster.LocalNode;
 import dev.mqttdq.cluster.QueueNode;
-import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.Instances;
 import dev.mqttdq.queues.Instances.Answer;
 import dev.mqttdq.queues.Instances.Owner;
@@ -18,6 +15,8 @@ import dev.mqttdq.queues.listener.QueueListener;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -35,9 +34,6 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
-import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.RequestBody;
-import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 import org.springframework.web.servlet.HandlerInterceptor;
@@ -77,8 +73,8 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
                         PluginApi.ROOT + "/queue",
                         PluginApi.ROOT + "/queue/**",
                         PluginApi.ROOT + "/message_queues/queues/*")
-// An export does not fit into one forwarded response, so it reads from the owner page by page.
-.excludePathPatterns(PluginApi.ROOT + "/queue/*/messages/export");
+                // An export does not fit into one forwarded response, so it reads from the owner page by page.
+                .excludePathPatterns(PluginApi.ROOT + "/queue/*/messages/export");
     }
 
     @Override
@@ -124,11 +120,12 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
     }
 
     /** Message IDs are offsets in the owner's store. At a former owner they would select different messages. */
-private static boolean appliesToFormerOwners(HttpServletRequest request) {
-return request.getMethod().equals("DELETE") && !(request.getServletPath().endsWith("/messages") && request.getParameter("id") != null);
-}
+    private static boolean appliesToFormerOwners(HttpServletRequest request) {
+        return request.getMethod().equals("DELETE")
+                && !(request.getServletPath().endsWith("/messages") && request.getParameter("id") != null);
+    }
 
-private static @Nullable String queue(HttpServletRequest request) {
+    private static @Nullable String queue(HttpServletRequest request) {
         Map<?, ?> path = (Map<?, ?>) request.getAttribute(HandlerMapping.URI_TEMPLATE_VARIABLES_ATTRIBUTE);
         return path != null && path.get("name") instanceof String name ? name : request.getParameter("name");
     }
@@ -152,27 +149,33 @@ private static @Nullable String queue(HttpServletRequest request) {
     }
 
     /** Whether the queue exists at its owner. Fails if the owner cannot say. */
-boolean exists(String queue, HttpServletRequest request) {
-if (instances.ownerOf(queue) == Owner.THIS) { return queues.find(queue).isPresent(); }
-try {
-read(queue, "/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), request);
-return true;
-} catch (ResponseStatusException e) {
-if (e.getStatusCode().isSameCodeAs(HttpStatus.NOT_FOUND)) { return false; }
-throw e;
-}
-}
+    boolean exists(String queue, HttpServletRequest request) {
+        if (instances.ownerOf(queue) == Owner.THIS) {
+            return queues.find(queue).isPresent();
+        }
+        try {
+            read(queue, "/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), request);
+            return true;
+        } catch (ResponseStatusException e) {
+            if (e.getStatusCode().isSameCodeAs(HttpStatus.NOT_FOUND)) {
+                return false;
+            }
+            throw e;
+        }
+    }
 
-/** Sends a GET to the queue's owner with the caller's roles. An error response becomes an exception. */
-JsonNode read(String queue, String path, HttpServletRequest request) {
-Request caller = passedOn(request, new byte[0]);
-Answer answer = ask(queue, new Request("GET", PluginApi.ROOT + path, null, caller.body(), caller.user(), caller.roles()));
-JsonNode body = JSON.readTree(answer.body());
-if (answer.status() != HttpStatus.OK.value()) {
-throw new ResponseStatusException(HttpStatus.valueOf(answer.status()), body.path("message").asString(""));
-}
-return body;
-}
+    /** Sends a GET to the queue's owner with the caller's roles. An error response becomes an exception. */
+    JsonNode read(String queue, String path, HttpServletRequest request) {
+        Request caller = passedOn(request, new byte[0]);
+        Answer answer = ask(
+                queue, new Request("GET", PluginApi.ROOT + path, null, caller.body(), caller.user(), caller.roles()));
+        JsonNode body = JSON.readTree(answer.body());
+        if (answer.status() != HttpStatus.OK.value()) {
+            throw new ResponseStatusException(
+                    HttpStatus.valueOf(answer.status()), body.path("message").asString(""));
+        }
+        return body;
+    }
 
     /** Those that this instance has for good. */
     List<QueueView> own() {
@@ -204,10 +207,11 @@ return body;
     /** What the instance answers that has a queue. */
     Answer ofOwner(String queue, HttpServletRequest request, byte[] body) {
         return ask(queue, passedOn(request, body));
-}
+    }
 
-private Answer ask(String queue, Request request) {
-try { return instances.ask(queue, request).join();
+    private Answer ask(String queue, Request request) {
+        try {
+            return instances.ask(queue, request).join();
         } catch (CompletionException e) {
             throw new ResponseStatusException(
                     HttpStatus.SERVICE_UNAVAILABLE, "The instance that has the queue is away: " + reason(e), e);

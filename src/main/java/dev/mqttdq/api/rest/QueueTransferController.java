@@ -1,28 +1,31 @@
 package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.cluster.QueueNode;
 import dev.mqttdq.egress.DeadLetter;
-import java.util.List;
-import org.springframework.web.bind.annotation.PostMapping;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.queues.MessageQueues;
-import org.springframework.web.bind.annotation.RequestParam;
-import org.springframework.web.server.ResponseStatusException;
-import org.springframework.web.bind.annotation.RequestBody;
+import dev.mqttdq.store.DropReason;
+import java.util.List;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
-import org.springframework.web.bind.annotation.RestController;
-import dev.mqttdq.cluster.QueueNode;
-import dev.mqttdq.queues.Instances.Destination;
-import dev.mqttdq.store.DropReason;
 import org.springframework.web.bind.annotation.PathVariable;
-import dev.mqttdq.message.BridgeMessage;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+
 /** Receives messages from cluster peers. Each response is sent after the messages are durable. */
 @RestController
 class QueueTransferController {
 
     private final MessageQueues queues;
 
-    QueueTransferController(MessageQueues queues) { this.queues = queues; }
+    QueueTransferController(MessageQueues queues) {
+        this.queues = queues;
+    }
 
     @PostMapping(QueueNode.BACKLOG)
     ResponseEntity<Void> backlog(@RequestParam String name, @RequestBody List<BridgeMessage> messages) {
@@ -31,7 +34,8 @@ class QueueTransferController {
     }
 
     @PostMapping(QueueNode.DEAD_LETTERS + "/{destination}")
-    ResponseEntity<List<Boolean>> deadLetters(@RequestParam String name, @PathVariable Destination destination, @RequestBody List<DeadLetter> letters) {
+    ResponseEntity<List<Boolean>> deadLetters(
+            @RequestParam String name, @PathVariable Destination destination, @RequestBody List<DeadLetter> letters) {
         return PluginApi.json(queues.putDeadLetters(name, destination, letters));
     }
 

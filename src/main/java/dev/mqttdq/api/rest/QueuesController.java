@@ -1,6 +1,5 @@
 package dev.mqttdq.api.rest;
 
-import java.util.stream.Stream;
 import dev.mqttdq.api.ApiErrors;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
@@ -29,10 +28,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.MissingServletRequestParameterException;
@@ -115,51 +114,66 @@ class QueuesController {
     ResponseEntity<?> create(HttpServletRequest request) throws IOException {
         Map<String, Object> body = body(request);
         requireEnabled();
-List<String> ignored = ignoreEmqxFields(body);
-EmqxQueueFields.resolveLimitAliases(body, Map.of());
-// A peer has already validated the request, and an auto-created queue may have a name that the API rejects.
-boolean fromPeer = QueueRouting.isPassedOn(request);
-MessageQueueSettings settings = fromPeer ? MessageQueueReader.stored(body) : MessageQueueReader.created(body, configured().queues());
-String former = settings.renamedFrom();
-if (!fromPeer && former != null && routing.exists(former, request)) {
-throw new QueueRefusedException(Kind.BAD_REQUEST, "renamed_from: message queue '%s' exists; rename it instead".formatted(former));
-}
-if (!routing.isHere(settings.name(), request)) {
-Answer answer = routing.ofOwner(settings.name(), request, JSON.writeValueAsBytes(EffectiveConfiguration.queue(settings, Map.of())));
-Map<String, Object> response = JSON.readerForMapOf(Object.class).readValue(answer.body());
-return PluginApi.json(HttpStatus.valueOf(answer.status()), withWarnings(response, ignored));
-}
-QueueView created = queues.create(settings);
-configured().queues().warnings(settings).forEach(text -> log.warn("queue {}: {}", settings.name(), text));
-Map<String, Object> tree = tree(created, freeBytes());
+        List<String> ignored = ignoreEmqxFields(body);
+        EmqxQueueFields.resolveLimitAliases(body, Map.of());
+        // A peer has already validated the request, and an auto-created queue may have a name that the API rejects.
+        boolean fromPeer = QueueRouting.isPassedOn(request);
+        MessageQueueSettings settings = fromPeer
+                ? MessageQueueReader.stored(body)
+                : MessageQueueReader.created(body, configured().queues());
+        String former = settings.renamedFrom();
+        if (!fromPeer && former != null && routing.exists(former, request)) {
+            throw new QueueRefusedException(
+                    Kind.BAD_REQUEST, "renamed_from: message queue '%s' exists; rename it instead".formatted(former));
+        }
+        if (!routing.isHere(settings.name(), request)) {
+            Answer answer = routing.ofOwner(
+                    settings.name(), request, JSON.writeValueAsBytes(EffectiveConfiguration.queue(settings, Map.of())));
+            Map<String, Object> response = JSON.readerForMapOf(Object.class).readValue(answer.body());
+            return PluginApi.json(HttpStatus.valueOf(answer.status()), withWarnings(response, ignored));
+        }
+        QueueView created = queues.create(settings);
+        configured().queues().warnings(settings).forEach(text -> log.warn("queue {}: {}", settings.name(), text));
+        Map<String, Object> tree = tree(created, freeBytes());
         if (!created.stats().localConnected()) {
             String problem = created.stats().problem();
             tree.put(
                     "warnings",
                     List.of("nothing is stored yet, for the queue has no subscription at the local broker: "
-                            + (problem == null ? "it has not answered" : problem))); } return PluginApi.json(withWarnings(tree, ignored)); }
+                            + (problem == null ? "it has not answered" : problem)));
+        }
+        return PluginApi.json(withWarnings(tree, ignored));
+    }
 
-private static List<String> ignoreEmqxFields(Map<String, Object> body) {
-List<String> warnings = EmqxQueueFields.removeUnsupported(body);
-warnings.forEach(warning -> log.warn("Queue API: {}", warning));
-return warnings;
-}
+    private static List<String> ignoreEmqxFields(Map<String, Object> body) {
+        List<String> warnings = EmqxQueueFields.removeUnsupported(body);
+        warnings.forEach(warning -> log.warn("Queue API: {}", warning));
+        return warnings;
+    }
 
-private static Map<String, Object> withWarnings(Map<String, Object> tree, List<String> warnings) {
-if (!warnings.isEmpty()) {
-tree.merge("warnings", warnings, (present, added) -> Stream.concat(((List<?>) present).stream(), warnings.stream()).toList());
-}
-return tree;
-}
+    private static Map<String, Object> withWarnings(Map<String, Object> tree, List<String> warnings) {
+        if (!warnings.isEmpty()) {
+            tree.merge(
+                    "warnings",
+                    warnings,
+                    (present, added) -> Stream.concat(((List<?>) present).stream(), warnings.stream())
+                            .toList());
+        }
+        return tree;
+    }
 
-private ResponseEntity<Map<String, Object>> update(String name, HttpServletRequest request, boolean partial) throws IOException {
-Map<String, Object> body = body(request);
-MessageQueueSettings present = found(name).definition().settings();
-List<String> ignored = ignoreEmqxFields(body);
-EmqxQueueFields.resolveLimitAliases(body, EffectiveConfiguration.queue(present, Map.of()));
-QueueView updated = queues.update(partial ? MessageQueueReader.patched(present, body, configured().queues()) : MessageQueueReader.updated(present, body, configured().queues()));
-return PluginApi.json(withWarnings(tree(updated, freeBytes()), ignored));
-}
+    private ResponseEntity<Map<String, Object>> update(String name, HttpServletRequest request, boolean partial)
+            throws IOException {
+        Map<String, Object> body = body(request);
+        MessageQueueSettings present = found(name).definition().settings();
+        List<String> ignored = ignoreEmqxFields(body);
+        EmqxQueueFields.resolveLimitAliases(body, EffectiveConfiguration.queue(present, Map.of()));
+        QueueView updated = queues.update(
+                partial
+                        ? MessageQueueReader.patched(present, body, configured().queues())
+                        : MessageQueueReader.updated(present, body, configured().queues()));
+        return PluginApi.json(withWarnings(tree(updated, freeBytes()), ignored));
+    }
 
     @GetMapping({QUEUE, QUEUE_TOO})
     ResponseEntity<Map<String, Object>> get(@PathVariable String name) {
@@ -194,9 +208,12 @@ return PluginApi.json(withWarnings(tree(updated, freeBytes()), ignored));
     }
 
     @PostMapping(QUEUE + "/rename")
-    ResponseEntity<Map<String, Object>> rename(@PathVariable String name, @RequestParam String to, HttpServletRequest request) {
-found(name);
-if (routing.exists(to, request)) { throw new QueueRefusedException(Kind.ALREADY_EXISTS, "Message queue already exists"); }
+    ResponseEntity<Map<String, Object>> rename(
+            @PathVariable String name, @RequestParam String to, HttpServletRequest request) {
+        found(name);
+        if (routing.exists(to, request)) {
+            throw new QueueRefusedException(Kind.ALREADY_EXISTS, "Message queue already exists");
+        }
         return json(queues.rename(name, to));
     }
 
@@ -247,7 +264,7 @@ if (routing.exists(to, request)) { throw new QueueRefusedException(Kind.ALREADY_
     ResponseEntity<Void> replaceOptions(HttpServletRequest request) throws IOException {
         Map<String, Object> body = body(request);
         ignoreEmqxFields(body);
-queues.options(
+        queues.options(
                 MessageQueueReader.options(queues.options(), body, configured().queues()));
         List<String> failed = new ArrayList<>();
         routing.ofOthers(request, JSON.writeValueAsBytes(body)).forEach((peer, asked) -> {
@@ -341,12 +358,14 @@ queues.options(
         Map<String, Object> tree =
                 EffectiveConfiguration.queue(settings, declared ? configuration.variables() : Map.of());
         EmqxQueueFields.addLimitAliases(tree);
-tree.put("declared", declared);
+        tree.put("declared", declared);
         if (configuration.cluster().enabled()) {
             tree.put("node", configuration.nodeName());
         }
-        if (queue.paused()) { tree.put("paused", true); }
-tree.put("stats", queue.stats());
+        if (queue.paused()) {
+            tree.put("paused", true);
+        }
+        tree.put("stats", queue.stats());
         tree.put("free_bytes", freeBytes);
         List<String> warnings = configuration.queues().warnings(settings);
         if (!warnings.isEmpty()) {

@@ -1,7 +1,7 @@
 package dev.mqttdq.api.server;
 
-import dev.mqttdq.cluster.QueueNode;
 import dev.mqttdq.api.ApiErrors;
+import dev.mqttdq.cluster.QueueNode;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -28,9 +28,10 @@ final class AdmissionValve extends ValveBase {
     private static final int MAX_BODY = 4 << 20;
 
     /** A peer's batch can include the largest storable message, a sixteenth of the heap, in Base64. */
-private static final long MAX_PEER_BODY = 2L * MAX_BODY + Runtime.getRuntime().maxMemory() / 8;
+    private static final long MAX_PEER_BODY =
+            2L * MAX_BODY + Runtime.getRuntime().maxMemory() / 8;
 
-private final Semaphore reading;
+    private final Semaphore reading;
     private final Semaphore withBody;
     private final Semaphore lingering;
 
@@ -74,8 +75,9 @@ private final Semaphore reading;
     private void serve(Request request, Response response) throws IOException, ServletException {
         org.apache.coyote.Request raw = request.getCoyoteRequest();
         InputBuffer body = raw.getInputBuffer();
-        boolean fromPeer = String.valueOf(request.getDecodedRequestURI()).startsWith(request.getContextPath() + QueueNode.PATH + "/");
-raw.setInputBuffer(new BoundedBody(raw, body, fromPeer ? MAX_PEER_BODY : MAX_BODY));
+        boolean fromPeer = String.valueOf(request.getDecodedRequestURI())
+                .startsWith(request.getContextPath() + QueueNode.PATH + "/");
+        raw.setInputBuffer(new BoundedBody(raw, body, fromPeer ? MAX_PEER_BODY : MAX_BODY));
         try {
             getNext().invoke(request, response);
         } finally {

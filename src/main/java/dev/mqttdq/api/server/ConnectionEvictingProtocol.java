@@ -24,9 +24,12 @@ import org.apache.tomcat.util.net.NioEndpoint;
 public final class ConnectionEvictingProtocol extends Http11NioProtocol {
 
     public ConnectionEvictingProtocol() {
-        this(System::nanoTime); }
+        this(System::nanoTime);
+    }
 
-ConnectionEvictingProtocol(LongSupplier nanoTime) { super(new Endpoint(nanoTime)); }
+    ConnectionEvictingProtocol(LongSupplier nanoTime) {
+        super(new Endpoint(nanoTime));
+    }
 
     /** Its list belongs to the thread that accepts connections, which looks at it whenever one comes. */
     private static final class Endpoint extends NioEndpoint {
@@ -34,9 +37,11 @@ ConnectionEvictingProtocol(LongSupplier nanoTime) { super(new Endpoint(nanoTime)
         private static final long LIFETIME_NANOS = Duration.ofMinutes(1).toNanos();
 
         private final LongSupplier nanoTime;
-private final List<Visit> visits = new ArrayList<>();
+        private final List<Visit> visits = new ArrayList<>();
 
-Endpoint(LongSupplier nanoTime) { this.nanoTime = nanoTime; }
+        Endpoint(LongSupplier nanoTime) {
+            this.nanoTime = nanoTime;
+        }
 
         @Override
         protected boolean setSocketOptions(SocketChannel socket) {
@@ -44,8 +49,12 @@ Endpoint(LongSupplier nanoTime) { this.nanoTime = nanoTime; }
             visits.removeIf(visit -> !visit.socket.isOpen());
             while (!visits.isEmpty() && now - visits.get(0).since > LIFETIME_NANOS) {
                 Visit expired = visits.remove(0);
-long lastWrite = lastWrite(expired.socket);
-if (lastWrite == expired.lastWrite) { expired.end(); } else { visits.add(new Visit(expired.socket, expired.from, now, lastWrite)); }
+                long lastWrite = lastWrite(expired.socket);
+                if (lastWrite == expired.lastWrite) {
+                    expired.end();
+                } else {
+                    visits.add(new Visit(expired.socket, expired.from, now, lastWrite));
+                }
             }
             // At the maximum itself Tomcat accepts nobody; -1 is none.
             if (getMaxConnections() > 0 && visits.size() > getMaxConnections() / 2) {
@@ -54,13 +63,15 @@ if (lastWrite == expired.lastWrite) { expired.end(); } else { visits.add(new Vis
                 visit.end();
             }
             InetAddress from = socket.socket().getInetAddress();
-boolean accepted = super.setSocketOptions(socket);
-visits.add(new Visit(socket, from, now, lastWrite(socket)));
-return accepted;
-}
+            boolean accepted = super.setSocketOptions(socket);
+            visits.add(new Visit(socket, from, now, lastWrite(socket)));
+            return accepted;
+        }
 
-/** A wall-clock time. It is only compared for equality, so clock steps do not matter. */
-private long lastWrite(SocketChannel socket) { return connections.get(socket) instanceof NioSocketWrapper wrapper ? wrapper.getLastWrite() : 0; }
+        /** A wall-clock time. It is only compared for equality, so clock steps do not matter. */
+        private long lastWrite(SocketChannel socket) {
+            return connections.get(socket) instanceof NioSocketWrapper wrapper ? wrapper.getLastWrite() : 0;
+        }
 
         private Visit oldestOfWhoHasMost() {
             Map<InetAddress, List<Visit>> byAddress = visits.stream()

@@ -23,7 +23,8 @@ public final class MessageQueueReader {
     private static final String NAME = "name";
 
     /** What is given or shown together with a queue but does not belong to its settings. */
-    private static final List<String> BESIDE_QUEUE = List.of(NAME, "declared", "node", "paused", "stats", "free_bytes", "warnings");
+    private static final List<String> BESIDE_QUEUE =
+            List.of(NAME, "declared", "node", "paused", "stats", "free_bytes", "warnings");
 
     /** What lasts when a queue gets other settings. */
     private static final List<String> LASTING = List.of("topic_filter", "is_lastvalue", "renamed_from");

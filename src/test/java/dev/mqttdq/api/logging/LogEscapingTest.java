@@ -1,15 +1,16 @@
 package dev.mqttdq.api.logging;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.PatternLayout;
-import org.jspecify.annotations.Nullable;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.Test;
-import java.util.stream.IntStream;
-import java.io.IOException;
-import static org.assertj.core.api.Assertions.assertThat;
-import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import java.io.IOException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 class LogEscapingTest {
 
@@ -19,14 +20,16 @@ class LogEscapingTest {
         layout.setContext(context);
         layout.setPattern("[%t] %m%n%wEx");
         LogEscaping.install(layout);
-        LoggingEvent event = new LoggingEvent("", context.getLogger(logger), Level.INFO, "topic {}", failure, new Object[] {text});
+        LoggingEvent event =
+                new LoggingEvent("", context.getLogger(logger), Level.INFO, "topic {}", failure, new Object[] {text});
         event.setThreadName(text);
         return layout.doLayout(event);
     }
 
     @Test
     void escapesControlCharactersOnly() {
-        assertThat(format("app", "ü\r\n\033$1", null).lines()).containsExactly("[ü\\r\\n\\u001b$1] topic ü\\r\\n\\u001b$1");
+        assertThat(format("app", "ü\r\n\033$1", null).lines())
+                .containsExactly("[ü\\r\\n\\u001b$1] topic ü\\r\\n\\u001b$1");
     }
 
     @Test
@@ -40,7 +43,11 @@ class LogEscapingTest {
     void indentsReportsAndStackTraces() {
         Throwable failure = new IllegalStateException("a\nforged", new IOException("b\rforged"));
 
-        assertThat(format("org.springframework.boot.Report", "c\nforged", failure).lines().skip(1))
-                .allMatch(line -> line.isEmpty() || line.startsWith("  ")).filteredOn("  forged"::equals).hasSize(3);
+        assertThat(format("org.springframework.boot.Report", "c\nforged", failure)
+                        .lines()
+                        .skip(1))
+                .allMatch(line -> line.isEmpty() || line.startsWith("  "))
+                .filteredOn("  forged"::equals)
+                .hasSize(3);
     }
 }

@@ -1,23 +1,24 @@
 package dev.mqttdq.api.server;
 
-import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterEach;
-import java.nio.file.Path;
-import jakarta.servlet.http.HttpServletResponse;
-import java.net.Socket;
-import java.net.InetAddress;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import jakarta.servlet.http.HttpServletRequest;
-import java.time.Duration;
-import java.nio.charset.StandardCharsets;
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.apache.catalina.startup.Tomcat;
-import org.apache.catalina.connector.Connector;
-import org.apache.catalina.Context;
+
 import jakarta.servlet.http.HttpServlet;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.catalina.Context;
+import org.apache.catalina.connector.Connector;
+import org.apache.catalina.startup.Tomcat;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ConnectionEvictingProtocolTest {
 
@@ -44,7 +45,8 @@ class ConnectionEvictingProtocolTest {
 
     @Test
     void keepsAProgressingDownloadAndClosesAnUnfinishedRequest() throws IOException {
-        try (Socket unfinished = send("GET /download HT"); Socket download = send("GET /download HTTP/1.0\r\n\r\n")) {
+        try (Socket unfinished = send("GET /download HT");
+                Socket download = send("GET /download HTTP/1.0\r\n\r\n")) {
             for (int minute = 0; minute < 3; minute++) {
                 // More than the socket buffers hold.
                 download.getInputStream().skipNBytes(32 << 20);
@@ -60,7 +62,8 @@ class ConnectionEvictingProtocolTest {
     }
 
     private Socket send(String request) throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), tomcat.getConnector().getLocalPort());
+        Socket socket = new Socket(
+                InetAddress.getLoopbackAddress(), tomcat.getConnector().getLocalPort());
         socket.setSoTimeout(15_000);
         socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         return socket;
@@ -72,7 +75,9 @@ class ConnectionEvictingProtocolTest {
         @Override
         protected void doGet(HttpServletRequest request, HttpServletResponse response) throws IOException {
             byte[] chunk = new byte[8192];
-            while (true) { response.getOutputStream().write(chunk); }
+            while (true) {
+                response.getOutputStream().write(chunk);
+            }
         }
     }
 }
