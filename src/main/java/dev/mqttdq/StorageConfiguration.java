@@ -3,6 +3,7 @@ package dev.mqttdq;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.MessageClock;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.disk.DiskEngine;
 import java.time.InstantSource;
@@ -25,7 +26,12 @@ class StorageConfiguration {
     }
 
     @Bean
-    PartitionQueues partitionQueues(Engine engine, LongSupplier nanoTime) {
-        return new PartitionQueues(engine.logs(), InstantSource.system(), nanoTime);
+    MessageClock messageClock(Catalog catalog, LongSupplier nanoTime) {
+        return new MessageClock(InstantSource.system(), nanoTime, catalog);
+    }
+
+    @Bean
+    PartitionQueues partitionQueues(Engine engine, MessageClock clock, LongSupplier nanoTime) {
+        return new PartitionQueues(engine.logs(), clock, nanoTime);
     }
 }

@@ -18,6 +18,7 @@ import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SessionRuntime;
+import dev.mqttdq.store.Append;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.StorageException;
@@ -207,7 +208,10 @@ final class Bridge implements Running {
     public int resend(List<Found> found) {
         List<PartitionQueue> present = partitions.present();
         return deadLetters()
-                .resend(found, message -> present.get(TopicHash.partition(message.topic(), present.size())));
+                .resend(
+                        found,
+                        Append.RESENT,
+                        message -> present.get(TopicHash.partition(message.topic(), present.size())));
     }
 
     /** How it does, with these settings, which may differ in what is read for each message. */

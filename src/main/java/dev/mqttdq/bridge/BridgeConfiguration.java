@@ -8,6 +8,7 @@ import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.MessageClock;
 import dev.mqttdq.store.PartitionQueues;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
@@ -25,6 +26,7 @@ class BridgeConfiguration {
             Engine engine,
             PartitionQueues queues,
             Flows flows,
+            MessageClock clock,
             MeterRegistry meters,
             LongSupplier nanoTime,
             Network network) {
@@ -37,7 +39,7 @@ class BridgeConfiguration {
                 meters,
                 configurations::isComplete,
                 nanoTime,
-                InstantSource.system(),
+                clock,
                 network);
         return new BridgeManager(configurations, context, Times.DEFAULT);
     }

@@ -9,6 +9,7 @@ import dev.mqttdq.ingress.Selection;
 import dev.mqttdq.lifecycle.Managed;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -107,10 +108,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
     }
 
     BridgeSnapshot snapshot() {
-        return trend.look(
-                present(),
-                context.engine().bridgeLogs().freeBytes(directory),
-                context.wallClock().instant());
+        return trend.look(present(), context.engine().bridgeLogs().freeBytes(directory), Instant.now());
     }
 
     private BridgeSnapshot present() {

@@ -125,16 +125,16 @@ public final class DeadLetters {
      * @return how many
      * @throws StorageException where a disk does not take or find them
      */
-    public int resend(List<Found> found, Function<BridgeMessage, PartitionQueue> target) {
+    public int resend(List<Found> found, @Nullable String key, Function<BridgeMessage, PartitionQueue> target) {
         List<CompletableFuture<Place>> moved = found.stream()
-                .map(one -> append(one, target.apply(one.stored().message())))
+                .map(one -> append(one, key, target.apply(one.stored().message())))
                 .toList();
         return messages().delete(moved.stream().map(StoredMessages::answer).toList());
     }
 
-    private static CompletableFuture<Place> append(Found found, PartitionQueue target) {
+    private static CompletableFuture<Place> append(Found found, @Nullable String key, PartitionQueue target) {
         CompletableFuture<Void> stored = new CompletableFuture<>();
-        target.append(found.stored().message(), AppendListener.of(stored));
+        target.append(found.stored().message(), key, AppendListener.of(stored));
         return stored.thenApply(done -> found.place());
     }
 

@@ -14,7 +14,6 @@ import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessage;
-import java.time.InstantSource;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -209,7 +208,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         stored.messages(),
                         stored.liveBytes(),
                         stored.bytesOnDisk(),
-                        oldest == 0 ? 0 : Math.max(0, InstantSource.system().millis() - oldest),
+                        oldest == 0 ? 0 : Math.max(0, context.clock().millis() - oldest),
                         dispatched.consumers.get(),
                         silent,
                         dispatched.inflight.get(),

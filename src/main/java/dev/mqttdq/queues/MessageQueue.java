@@ -27,7 +27,6 @@ import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -90,7 +89,7 @@ final class MessageQueue implements Running {
         this.context = context;
         MessageQueueSettings settings = managed.definition().settings();
         loop = context.network().lane().loopOfQueue(managed.name(), "dispatch", context.nanoTime());
-        runtime = new SessionRuntime(loop, context.network(), InstantSource.system());
+        runtime = new SessionRuntime(loop, context.network(), context.clock());
         enqueued = new EnqueueCounter(managed.name(), managed.counters, (message, latency) -> {}, context.nanoTime());
         // No two messages have the same id, whenever they came.
         String run = Long.toString(runtime.wallClock().millis(), Character.MAX_RADIX);
@@ -337,7 +336,7 @@ final class MessageQueue implements Running {
                         new StoredMessage(
                                 one.stored().offset(), one.stored().message().arrivingAt(now), null)))
                 .toList();
-        return deadLetters.resend(renewed, message -> store);
+        return deadLetters.resend(renewed, null, message -> store);
     }
 
     PartitionSnapshot stored() {

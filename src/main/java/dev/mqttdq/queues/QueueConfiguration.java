@@ -8,6 +8,7 @@ import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.MessageClock;
 import dev.mqttdq.store.PartitionQueues;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
@@ -23,6 +24,7 @@ class QueueConfiguration {
             Engine engine,
             PartitionQueues partitions,
             Flows flows,
+            MessageClock clock,
             LongSupplier nanoTime,
             Network network,
             Instances instances) {
@@ -38,6 +40,7 @@ class QueueConfiguration {
                         instances,
                         flows,
                         nanoTime,
+                        clock,
                         network));
     }
 

@@ -3,6 +3,7 @@ package dev.mqttdq.queues;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.Network;
+import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
 /** What all queues of this instance are made with. */
@@ -14,4 +15,5 @@ record QueueContext(
         Instances instances,
         Flows flows,
         LongSupplier nanoTime,
+        InstantSource clock,
         Network network) {}

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record Append(BridgeMessage message, @Nullable String key, AppendListener listener, long bound) {
 
+    /** The key of a bridge's resent dead letter, which under {@code keep = latest} must not replace a newer value. */
+    public static final String RESENT = "resent";
+
     public Append(BridgeMessage message, @Nullable String key, AppendListener listener) {
         this(message, key, listener, Block.RECORD_HEADER_BYTES + RecordCodec.bound(message, key));
     }

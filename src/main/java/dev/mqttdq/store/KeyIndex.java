@@ -21,8 +21,8 @@ final class KeyIndex {
 
     private record Hash(long high, long low) {}
 
-    /** @param bytes what its record takes */
-    record Newest(long offset, int bytes) {}
+    /** @param resentArrival the original arrival time of a resent dead letter; {@link Long#MAX_VALUE} for any other message */
+    record Newest(long offset, int bytes, long resentArrival) {}
 
     KeyIndex() {
         try {
@@ -32,11 +32,20 @@ final class KeyIndex {
         }
     }
 
-    /** Notes a message that is newer than all others; tells the one that was the newest of its key, which may have ended. */
+    /** Adds the last appended message, and returns the outdated one of its key: the earlier one, or a resent message itself. */
     @Nullable
-    Newest put(String key, long offset, int bytes) {
+    Newest put(String key, Newest message, SettledOffsets settled) {
+        Hash hash = hash(key);
+        Newest before = newest.put(hash, message);
+        if (before != null && before.resentArrival() > message.resentArrival() && !settled.contains(before.offset())) {
+            return newest.put(hash, before);
+        }
+        return before;
+    }
+
+    private Hash hash(String key) {
         ByteBuffer hash = ByteBuffer.wrap(digest.digest(key.getBytes(StandardCharsets.UTF_8)));
-        return newest.put(new Hash(hash.getLong(), hash.getLong()), new Newest(offset, bytes));
+        return new Hash(hash.getLong(), hash.getLong());
     }
 
     /** Forgets what has ended, each time that this may be the half of all: so it takes little time for each message. */

@@ -87,9 +87,11 @@ final class PartitionContent {
 
     private void index(BridgeMessage message, @Nullable String ownKey, long offset, int bytes) {
         String key = settings.use() == Use.LATEST_OF_BRIDGE ? message.topic() : ownKey;
-        KeyIndex.Newest before = keys == null || key == null ? null : keys.put(key, offset, bytes);
-        if (before != null && !handOut.supersede(before.offset()) && !settled.contains(before.offset())) {
-            end(before.offset(), before.bytes());
+        boolean resent = settings.use() == Use.LATEST_OF_BRIDGE && Append.RESENT.equals(ownKey);
+        KeyIndex.Newest added = new KeyIndex.Newest(offset, bytes, resent ? message.arrivedAtMillis() : Long.MAX_VALUE);
+        KeyIndex.Newest outdated = keys == null || key == null ? null : keys.put(key, added, settled);
+        if (outdated != null && !handOut.supersede(outdated.offset()) && !settled.contains(outdated.offset())) {
+            end(outdated.offset(), outdated.bytes());
             unrecorded.add(Settlement.dropped(DropReason.REPLACED), 0, 1);
         }
         ToIntFunction<BridgeMessage> priority = settings.priority();

@@ -9,6 +9,7 @@ import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.queues.listener.QueueListener;
 import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.MessageClock;
 import dev.mqttdq.store.disk.DiskCatalog;
 import dev.mqttdq.testkit.OneInstance;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -40,6 +41,11 @@ class ApiTestApplication {
     @Bean
     Catalog catalog() {
         return new DiskCatalog(Path.of("target", "api-tests", UUID.randomUUID().toString()));
+    }
+
+    @Bean
+    MessageClock messageClock(Catalog catalog) {
+        return new MessageClock(InstantSource.system(), System::nanoTime, catalog);
     }
 
     @Bean

@@ -97,6 +97,7 @@ class QueueManagerTest {
                 instances,
                 new Flows(context.getBean(IntegrationFlowContext.class)),
                 System::nanoTime,
+                InstantSource.system(),
                 network);
         manager = new QueueManager(configurations, parts);
     }

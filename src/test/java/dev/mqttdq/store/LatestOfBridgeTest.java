@@ -81,4 +81,21 @@ class LatestOfBridgeTest {
     private static List<String> texts(List<StoredMessage> batch) {
         return batch.stream().map(QueueFixture::text).toList();
     }
+
+    @Test
+    void aResentDeadLetterReplacesOnlyOlderResentOnes() {
+        PartitionSettings latest =
+                new PartitionSettings(1 << 20, 1 << 30, true, PartitionSettings.Use.LATEST_OF_BRIDGE, QueueLimits.NONE);
+        try (QueueFixture queue = QueueFixture.open(directory, latest)) {
+            queue.append("newer");
+            queue.appendKeyed(Append.RESENT, "stale");
+            List<StoredMessage> due = queue.takeAll();
+            assertThat(due).extracting(QueueFixture::text).containsExactly("newer");
+
+            queue.publish(due);
+            queue.appendKeyed(Append.RESENT, "first");
+            queue.appendKeyed(Append.RESENT, "second");
+            assertThat(queue.takeAll()).extracting(QueueFixture::text).containsExactly("second");
+        }
+    }
 }

@@ -1,0 +1,82 @@
+package dev.mqttdq.bridge;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.QueueConsumer;
+import dev.mqttdq.testkit.RequiresPrograms;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.TcpProxy;
+import dev.mqttdq.testkit.WholeFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.stream.IntStream;
+import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Steps the wall clock of the packaged service with libfaketime. */
+@RequiresPrograms({"mosquitto", "faketime"})
+class ClockStepIT {
+
+    @Test
+    void aCorrectedClockExpiresNothingEvenAfterACrash(@TempDir Path directory) throws IOException {
+        Path offset = Files.writeString(directory.resolve("offset"), "-30d");
+        int listener = Ports.free();
+        try (Mosquitto local = Mosquitto.started();
+                Mosquitto remote = Mosquitto.started();
+                TcpProxy link = TcpProxy.to(remote);
+                Subscriber cloud = Subscriber.to(remote, "#");
+                Publisher publisher = Publisher.to(local)) {
+            link.refuse();
+            ServiceProcess.Builder service = ServiceProcess.builder("clock-step", directory.resolve("data"))
+                    .packaged()
+                    .env("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1")
+                    .env("FAKETIME_TIMESTAMP_FILE", offset.toString())
+                    .env("FAKETIME_CACHE_DURATION", "1")
+                    .env("FAKETIME_DONT_FAKE_MONOTONIC", "1")
+                    .env("FAKETIME_FORCE_MONOTONIC_FIX", "0")
+                    .config("""
+                            local.server = "%s"
+                            remotes.cloud.server = "%s"
+                            bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", queue.max_age = 1h }
+                            queues.declare.jobs { topic_filter = "a/#", is_lastvalue = false }
+                            queues.listener { port = %d, allow_anonymous = true, rules = [{ allow = true, topics = ["$queue/#"] }] }
+                            """.formatted(local.address(), link.address(), listener));
+            try (ServiceProcess behind = service.start().awaitReady()) {
+                behind.queues().awaitConnected("jobs");
+                await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
+                MqttProperties expiring = new MqttProperties();
+                expiring.setMessageExpiryInterval(3_600L);
+                IntStream.range(0, 50).forEach(i -> publisher.publish("a/b", 1, false, expiring));
+                behind.status().await("up", stats -> stats.queued() == 50);
+                behind.queues().await("jobs", counts -> counts.messages() == 50);
+
+                WholeFile.write(offset, "+0d");
+                await().until(() -> Files.readString(directory.resolve("data/clock.properties"))
+                        .contains("offset=-259"));
+                assertThat(Instant.parse(behind.json("/bridges/up/messages")
+                                .at("/messages/0/time")
+                                .asString()))
+                        .isAfter(Instant.now().minus(Duration.ofDays(1)));
+            }
+            link.accept();
+            try (ServiceProcess restarted =
+                    service.env("LD_PRELOAD", "").start().awaitReady()) {
+                assertThat(cloud.awaitDistinct(50).outOfOrder()).isEmpty();
+                await().until(() -> Ports.accepts(listener));
+                try (QueueConsumer consumer = QueueConsumer.start(listener, "mqttv5", "$queue/jobs")) {
+                    consumer.awaitLines(50);
+                }
+                assertThat(restarted.queues().counts("jobs").expired()).isZero();
+            }
+        }
+    }
+}
