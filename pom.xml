@@ -32,6 +32,7 @@
     <paho.version>1.2.5</paho.version>
     <h2-mvstore.version>2.4.240</h2-mvstore.version>
     <typesafe-config.version>1.4.5</typesafe-config.version>
+    <picocli.version>4.7.7</picocli.version>
     <re2j.version>1.8</re2j.version>
     <!-- test -->
     <!-- Each JVM lives for minutes, and shares two processors with others: the second compiler costs more than it saves. -->
@@ -88,6 +89,21 @@
     <dependency>
       <groupId>org.springframework.integration</groupId>
       <artifactId>spring-integration-mqtt</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.eclipse.paho</groupId>
+      <artifactId>org.eclipse.paho.mqttv5.client</artifactId>
+      <version>${paho.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.eclipse.paho</groupId>
+      <artifactId>org.eclipse.paho.client.mqttv3</artifactId>
+      <version>${paho.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+      <version>${picocli.version}</version>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -269,18 +285,6 @@
     <dependency>
       <groupId>io.fabric8</groupId>
       <artifactId>kubernetes-server-mock</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.eclipse.paho</groupId>
-      <artifactId>org.eclipse.paho.mqttv5.client</artifactId>
-      <version>${paho.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.eclipse.paho</groupId>
-      <artifactId>org.eclipse.paho.client.mqttv3</artifactId>
-      <version>${paho.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

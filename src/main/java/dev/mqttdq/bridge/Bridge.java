@@ -26,7 +26,6 @@ import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -78,7 +77,7 @@ final class Bridge implements Running {
         this.context = context;
         this.partitions = partitions;
         String name = settings.name();
-        ingressLoop = new EventLoop(name + "-ingress", context.nanoTime(), Map.of("bridge", name));
+        ingressLoop = context.network().ingressLoop(name, context.nanoTime());
         SessionRuntime runtime = new SessionRuntime(ingressLoop, context.network(), context.wallClock());
         DirectChannel channel = new DirectChannel();
         IntegrationFlow sending = IntegrationFlow.from(channel)

@@ -35,10 +35,11 @@ import org.springframework.boot.context.properties.bind.Name;
  *     needs one of its own. Empty stands for the default.
  * @param sessionExpiry For how many seconds the broker keeps messages while this service is away.
  * @param receiveMaximum Most unacknowledged QoS 1 and 2 messages of a bridge.
- * @param maxPacketSize Largest message that is taken, with its topic and properties. The broker is told; what it sends all the same
- *     is passed over, acknowledged and counted ({@code too_large}). The heap must have room for 24 of them.
+ * @param maxPacketSize Maximum size of a received message, with its topic and properties. A larger one is acknowledged, dropped and
+ *     counted ({@code too_large}). {@code auto} is the highest value allowed: 1/24 of the heap.
  * @param subscribeQos Highest QoS to receive with.
  * @param retainHandling Whether the broker sends retained messages: 0 at each subscribing, 1 at a new subscription, 2 never.
+ * @param shadowsLocal true for a remote with the deprecated name {@link #LOCAL}; otherwise null
  * @param certificates SHA-256 of those that it may show; null where only {@code ssl} says what is checked
  */
 public record BrokerSettings(
@@ -68,12 +69,13 @@ public record BrokerSettings(
 
         @Quiet @DefaultValue("1024") @Min(1) @Max(65_535) int receiveMaximum,
 
-        @Quiet @DefaultValue("4MB") long maxPacketSize,
+        @Quiet @DefaultValue("auto") long maxPacketSize,
         @Quiet @DefaultValue("2") Qos subscribeQos,
         @Quiet @DefaultValue("2") @Min(0) @Max(2) int retainHandling,
+        @Nullable Boolean shadowsLocal,
         @Nullable List<String> certificates) {
 
-    /** What the local broker is called where bridges name their brokers; no remote has that name. */
+    /** What the local broker is called where bridges name their brokers. */
     public static final String LOCAL = "local";
 
     public BrokerSettings {
@@ -85,7 +87,12 @@ public record BrokerSettings(
     }
 
     public boolean isLocal() {
-        return name.equals(LOCAL);
+        return name.equals(LOCAL) && shadowsLocal == null;
+    }
+
+    /** {@link #maxPacketSize} with {@code auto} resolved. */
+    public long packetLimit() {
+        return maxPacketSize == 0 ? MemoryBudget.OF_PROCESS.defaultPacketBytes() : maxPacketSize;
     }
 
     /** Where its settings stand. */

@@ -31,7 +31,7 @@ public record Configuration(
         String nodeName,
         @DefaultValue("localhost:1883") BrokerSettings local,
         ClusterSettings cluster,
-        Map<@Pattern(regexp = REMOTE, message = REMOTE_RULE) String, BrokerSettings> remotes,
+        Map<@Pattern(regexp = NAME, message = NAME_RULE) String, BrokerSettings> remotes,
         Map<@Pattern(regexp = NAME, message = NAME_RULE) String, BridgeSettings> bridges,
         MessageQueuesSettings queues,
         @Name("notify") NotifySettings notifying,
@@ -40,9 +40,6 @@ public record Configuration(
 
     private static final String NAME = "[A-Za-z0-9_-]+";
     private static final String NAME_RULE = "names must consist of letters, digits, '_' and '-'";
-
-    private static final String REMOTE = "(?!local$)" + NAME;
-    private static final String REMOTE_RULE = NAME_RULE + ", and 'local' is the local broker";
 
     public Configuration with(List<Notice> said) {
         return Records.copy(Configuration.class, this, Map.of("notices", said));

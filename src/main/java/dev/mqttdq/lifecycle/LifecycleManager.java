@@ -7,9 +7,9 @@ import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.ingress.SessionEnds;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
-import dev.mqttdq.loop.AllAtOnce;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.ParallelTasks;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.store.LogId;
@@ -211,7 +211,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         end(all.values().stream().filter(Managed::mustStop).toList());
         List<M> unsettled =
                 all.values().stream().filter(one -> !one.isSettled()).toList();
-        AllAtOnce.await(unsettled.stream().map(this::open).toList(), OPENING_PATIENCE);
+        ParallelTasks.await(unsettled.stream().map(this::open).toList(), OPENING_PATIENCE);
         unsettled.forEach(this::startIfOpen);
         reportBegun();
         boolean settled = tidied && all.values().stream().allMatch(Managed::isSettled);
@@ -310,7 +310,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     /** Does the same with some at the same time, for each may take some seconds. */
     protected final void atOnce(Collection<M> some, Consumer<M> action) {
-        AllAtOnce.forEach(some, action, kind.label() + "-stop", times.stop());
+        ParallelTasks.forEach(some, action, kind.label() + "-stop", times.stop());
     }
 
     /** Runs a task soon on the manager's thread; does nothing before the start and after the end. */

@@ -6,8 +6,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -50,11 +48,7 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
         this.nanoTime = nanoTime;
         this.logged = logged;
         shared = false;
-        ScheduledThreadPoolExecutor own = new ScheduledThreadPoolExecutor(
-                1, task -> thread = new Thread(task, name), new ThreadPoolExecutor.DiscardPolicy());
-        own.setRemoveOnCancelPolicy(true);
-        own.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        executor = own;
+        executor = LoopGroup.singleThread(task -> thread = new Thread(task, name));
     }
 
     /**

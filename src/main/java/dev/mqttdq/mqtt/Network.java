@@ -1,9 +1,11 @@
 package dev.mqttdq.mqtt;
 
 import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.MemoryBudget;
 import dev.mqttdq.config.ProxyAddress;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.ServerAddress;
+import dev.mqttdq.loop.LoopGroup;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -34,19 +36,21 @@ import org.springframework.stereotype.Component;
 @Component
 public final class Network implements AutoCloseable {
 
-    private static final int MOST_THREADS = 8;
+    private static final int THREADS =
+            Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors()));
     private static final long STOP_SECONDS = 5;
 
     private final EventLoopGroup threads = new MultiThreadIoEventLoopGroup(
-            Math.max(2, Math.min(MOST_THREADS, Runtime.getRuntime().availableProcessors())),
-            new DefaultThreadFactory("mqtt-io", true),
-            NioIoHandler.newFactory());
+            THREADS, new DefaultThreadFactory("mqtt-io", true), NioIoHandler.newFactory());
     private final ExecutorService lookups = Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task, "mqtt-lookup");
         thread.setDaemon(true);
         return thread;
     });
-    private final HeapShare held = new HeapShare(Runtime.getRuntime().maxMemory() / 8, 16L << 20);
+    /** Separate from the I/O threads, because a source session occasionally waits for the catalog. */
+    private final LoopGroup ingress = new LoopGroup("ingress", THREADS);
+
+    private final HeapShare held = new HeapShare(MemoryBudget.OF_PROCESS.bufferBytes(), 16L << 20);
 
     private final Map<BrokerSettings, CompletableFuture<Target>> underWay = new ConcurrentHashMap<>();
     /** By remote, and the place among its connections. */
@@ -64,6 +68,11 @@ public final class Network implements AutoCloseable {
     /** What all may hold in memory of messages that come in and are not stored yet; of those that go out, as much again. */
     public HeapShare held() {
         return held;
+    }
+
+    /** A loop for the source session of a bridge. */
+    public dev.mqttdq.loop.EventLoop ingressLoop(String bridge, LongSupplier nanoTime) {
+        return new dev.mqttdq.loop.EventLoop(ingress.next(), "bridge", bridge, "ingress", nanoTime);
     }
 
     /** One of the threads, by turns. */
@@ -155,5 +164,6 @@ public final class Network implements AutoCloseable {
         threads.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS)
                 .awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS);
         lookups.shutdown();
+        ingress.close();
     }
 }

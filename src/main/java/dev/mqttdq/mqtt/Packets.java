@@ -41,7 +41,7 @@ public final class Packets {
         }
         if (settings.receiving()) {
             properties.add(new IntegerProperty(MqttProperties.RECEIVE_MAXIMUM, settings.receiveMaximum()));
-            properties.add(new IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, (int) settings.maxPacketSize()));
+            // No Maximum Packet Size: the broker would have to discard larger messages silently (MQTT-3.1.2-25).
         }
         MqttMessageBuilders.ConnectBuilder connect = MqttMessageBuilders.connect()
                 .protocolVersion(version(settings.version()))

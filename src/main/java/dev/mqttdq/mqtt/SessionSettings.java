@@ -46,7 +46,7 @@ public record SessionSettings(
                 broker.keepalive(),
                 sessionExpiry,
                 broker.receiveMaximum(),
-                broker.maxPacketSize(),
+                broker.packetLimit(),
                 null);
     }
 

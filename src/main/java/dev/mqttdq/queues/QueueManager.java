@@ -11,8 +11,8 @@ import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
-import dev.mqttdq.loop.AllAtOnce;
 import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.loop.ParallelTasks;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.queues.Instances.Owner;
@@ -316,7 +316,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     void quiesce() {
         CompletableFuture<?> answered = context.subscriptions().quiesce();
         rest(ManagedQueue::quiesce);
-        AllAtOnce.await(List.of(answered), MessageQueue.ANSWER_GRACE);
+        ParallelTasks.await(List.of(answered), MessageQueue.ANSWER_GRACE);
     }
 
     @Override

@@ -95,6 +95,7 @@ final class Relay implements SessionListener {
                 Math.min(wish.capacity().packetSize(), Connack.UNLIMITED.maximumPacketSize()),
                 Qos.AT_LEAST_ONCE,
                 2,
+                null,
                 entrance.certificates());
         SessionSettings settings = SessionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry());
         session = new SupervisedSession(

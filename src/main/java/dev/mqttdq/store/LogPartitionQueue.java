@@ -211,7 +211,7 @@ final class LogPartitionQueue implements PartitionQueue {
                 work();
                 if (context.threads().isSaturated()) {
                     // A busy partition must not starve those that wait for a thread.
-                    thread = null;
+                    leaveThread(false);
                     context.threads().execute(this::run);
                     return;
                 }
@@ -232,6 +232,13 @@ final class LogPartitionQueue implements PartitionQueue {
         return !requests.isEmpty();
     }
 
+    private void leaveThread(boolean idle) {
+        if (store != null) {
+            store.log().suspend(idle);
+        }
+        thread = null;
+    }
+
     private void takeThread() {
         Thread taken = Thread.currentThread();
         taken.setName(id.bridge() + "-store-" + id.index());
@@ -244,7 +251,7 @@ final class LogPartitionQueue implements PartitionQueue {
 
     /** Lets go of the thread for so long, unless somebody asks before; false where somebody has. Nothing may follow then. */
     private boolean rests(long nanos) {
-        thread = null;
+        leaveThread(true);
         alarm = context.threads().schedule(() -> inbox.complete(() -> {}), nanos);
         if (inbox.rest(() -> context.threads().execute(this::run))) {
             return true;

@@ -78,6 +78,13 @@ public interface PartitionLog {
     /** One bounded step of freeing the storage of settled records. */
     void reclaim(LiveRecords live);
 
+    /**
+     * The partition gives up its thread, which is the moment to return memory that others need.
+     *
+     * @param idle false if it has more work and only lets others run first
+     */
+    default void suspend(boolean idle) {}
+
     /** Releases the log without a checkpoint. */
     void close();
 }

@@ -1,5 +1,6 @@
 package dev.mqttdq.store;
 
+import dev.mqttdq.config.MemoryBudget;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -9,21 +10,12 @@ import java.util.function.LongSupplier;
 /** Opens partitions on the logs of any engine. All partitions of a process share its threads and heap permits. Thread-safe. */
 public final class PartitionQueues {
 
-    /** MQTT knows no larger packet. */
-    private static final long LARGEST_RECORD_BYTES = 256L * 1024 * 1024;
-
-    /** Storing or reading a record takes up to four times its size; several partitions may do so at once. */
-    private static final int LARGEST_RECORD_HEAP_SHARE = 16;
-
-    private static final long HEAP_OF_READER = 128L * 1024 * 1024;
-
     private final InstantSource clock;
     private final LongSupplier nanoTime;
     private final LogStore logs;
     private final StoreThreads threads = new StoreThreads();
     /** Partitions that may have a large message in memory, several times. */
-    private final Semaphore heap =
-            new Semaphore((int) Math.max(2, Runtime.getRuntime().maxMemory() / HEAP_OF_READER), true);
+    private final Semaphore heap = new Semaphore(MemoryBudget.OF_PROCESS.largeRecordPermits(), true);
 
     /** What belongs to a partition as long as it lives. */
     record Context(
@@ -76,6 +68,6 @@ public final class PartitionQueues {
 
     /** The largest message that partitions take, with its topic and properties, in bytes. */
     public static long largestRecordBytes() {
-        return Math.min(LARGEST_RECORD_BYTES, Runtime.getRuntime().maxMemory() / LARGEST_RECORD_HEAP_SHARE);
+        return MemoryBudget.OF_PROCESS.recordBytes();
     }
 }

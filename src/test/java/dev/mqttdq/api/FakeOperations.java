@@ -116,7 +116,7 @@ final class FakeOperations implements BridgeOperations, KeptMessages {
 
     @Override
     public int resend(List<Found> found) {
-        return deadLetters().resend(found, message -> waitingQueue());
+        return deadLetters().resend(found, null, message -> waitingQueue());
     }
 
     @Override

@@ -35,7 +35,7 @@ class StructuredLogIT {
                 .start()) {
             await().atMost(Duration.ofMinutes(2))
                     .untilAsserted(() -> assertThat(threadsThatNameTheBridge(service.log()))
-                            .contains("to-cloud-ingress")
+                            .anyMatch(thread -> thread.startsWith("ingress-"))
                             .anyMatch(thread -> thread.startsWith("to-cloud-store-"))
                             // A connector's thread serves others too.
                             .anyMatch(thread -> thread.startsWith("mqtt-io")));

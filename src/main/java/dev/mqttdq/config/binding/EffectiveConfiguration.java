@@ -143,6 +143,9 @@ public final class EffectiveConfiguration {
             return setting.key().endsWith("_s") ? duration.toSeconds() : duration.toMillis();
         }
         if (value instanceof Long size) {
+            if (size == 0 && setting.byDefault().equals("auto")) {
+                return setting.byDefault();
+            }
             boolean isLimit = setting.byDefault().equals(SettingType.INFINITY);
             return !isLimit ? ByteSize.format(size) : size == Long.MAX_VALUE ? SettingType.INFINITY : size;
         }

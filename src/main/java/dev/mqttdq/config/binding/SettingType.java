@@ -152,6 +152,13 @@ public record SettingType(
         if (type == int.class) {
             return number(constraints, "", Math::toIntExact);
         }
+        if (type == long.class && byDefault.equals("auto")) {
+            SettingType fixed = size(false, false, false);
+            return new SettingType(
+                    Kind.SIZE,
+                    fixed.allowed() + ", or auto",
+                    raw -> raw.equals(byDefault) ? 0L : fixed.parser().apply(raw));
+        }
         if (type == long.class) {
             return size(byDefault.equals(INFINITY), key.endsWith("_count"), constraints.isAnnotationPresent(Min.class));
         }

@@ -42,7 +42,7 @@ public final class Settings<R> {
 
     /** What records have beside their settings. */
     private static final Set<String> NO_SETTINGS =
-            Set.of("name", "certificates", "dataDir", "nodeName", "variables", "notices");
+            Set.of("name", "certificates", "shadowsLocal", "dataDir", "nodeName", "variables", "notices");
 
     public static final Settings<Configuration> ALL = new Settings<>(Configuration.class);
 

@@ -30,6 +30,9 @@ public final class SettingsReader {
 
     private static final String REMOTES = "remotes";
 
+    /** Release 9966f4f allowed a remote named like the local broker; as a destination, the remote wins. */
+    private static final String SHADOWING = REMOTES + "." + BrokerSettings.LOCAL;
+
     private static final Settings<BrokerSettings> BROKER = new Settings<>(BrokerSettings.class);
 
     private final Findings findings;
@@ -42,6 +45,8 @@ public final class SettingsReader {
 
     /** Whether the local broker tells who published a message: that is the key then where nobody says another. */
     private boolean publisherIsTold;
+
+    private @Nullable Object shadowing;
 
     /** @param environment the variables of the operating system, by name */
     public SettingsReader(Findings findings, Function<String, @Nullable String> environment, Path dataDir) {
@@ -89,7 +94,7 @@ public final class SettingsReader {
             values.put(key, isBroker ? broker(Objects.requireNonNull(value), place, path) : value);
             if (place.equals(REMOTES)) {
                 brokers.putAll(SettingsTree.map(value));
-                brokers.put(BrokerSettings.LOCAL, BROKER.create(BrokerSettings.LOCAL, values));
+                shadowing = brokers.put(BrokerSettings.LOCAL, BROKER.create(BrokerSettings.LOCAL, values));
             }
         });
         return settings.create("", values);
@@ -110,14 +115,19 @@ public final class SettingsReader {
             String key = SettingsTree.item(path, name);
             Object read = setting.below() == null
                     ? value(setting, item.equals("") ? null : item, key, name)
-                    : read(setting.below(), SettingsTree.map(item), key, Map.of("name", name));
+                    : read(
+                            setting.below(),
+                            SettingsTree.map(item),
+                            key,
+                            key.equals(SHADOWING) ? Map.of("name", name, "shadowsLocal", true) : Map.of("name", name));
             items.put(name, Objects.requireNonNull(read));
         });
         return Collections.unmodifiableMap(items);
     }
 
     private Object broker(Object name, String key, String bridge) {
-        Object broker = brokers.get(name);
+        boolean shadowed = shadowing != null && name.equals(BrokerSettings.LOCAL) && key.endsWith(".remote");
+        Object broker = shadowed ? shadowing : brokers.get(name);
         if (broker == null && !findings.concern(key)) {
             Object shown = variables.getOrDefault(key, name.toString());
             String field = key.substring(bridge.length() + 1);

@@ -101,7 +101,8 @@ final class PresentValues {
             Function<String, @Nullable String> variables) {
         next.brokers().forEach(broker -> {
             String path = broker.key();
-            BrokerSettings old = inForce.broker(broker.name());
+            BrokerSettings old =
+                    broker.isLocal() ? inForce.local() : inForce.remotes().get(broker.name());
             boolean stays = old != null
                     && old.broker().equals(broker.broker())
                     && old.ssl().equals(broker.ssl())

@@ -4,6 +4,7 @@ import dev.mqttdq.config.AccessSettings;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.MemoryBudget;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.MessageQueuesSettings.AutoCreate;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
@@ -28,8 +29,6 @@ import java.util.stream.Stream;
 /** The rules that concern more than one setting. */
 public final class ConfigurationRules {
 
-    private static final int PACKETS_IN_HEAP = 24;
-
     private final Configuration configuration;
     private final Findings findings;
 
@@ -48,6 +47,12 @@ public final class ConfigurationRules {
         rules.check(configuration.queues());
         rules.check(configuration.notifying());
         rules.refuseLoops();
+        CapacityRules.check(configuration, MemoryBudget.OF_PROCESS, findings);
+        if (configuration.remotes().containsKey(BrokerSettings.LOCAL)) {
+            findings.warn(
+                    "remotes.local: this name is deprecated, because it also means the local broker. 'remote = local' selects"
+                            + " this remote; rename it to forward to the local broker");
+        }
     }
 
     private void check(BridgeSettings bridge) {
@@ -90,7 +95,7 @@ public final class ConfigurationRules {
 
     private void checkSource(BridgeSettings bridge, String path) {
         BrokerSettings source = bridge.source();
-        if (source.name().equals(bridge.remote().name())) {
+        if (source.key().equals(bridge.remote().key())) {
             findings.refuse(path + ".remote", source.name(), "must not be the source too");
         }
         boolean isV5 = source.protoVer() == ProtocolVersion.V5 && bridge.protoVer() == ProtocolVersion.V5;
@@ -153,14 +158,12 @@ public final class ConfigurationRules {
 
     private void checkReceiving(BrokerSettings broker) {
         checkPassword(broker, broker.protoVer(), "proto_ver");
-        // A message is in memory several times on its way to the disk and from there, and each partition has one on its
-        // way.
-        long most = Runtime.getRuntime().maxMemory() / PACKETS_IN_HEAP;
+        long most = MemoryBudget.OF_PROCESS.packetBytes();
         if (broker.maxPacketSize() > most) {
             findings.refuse(
                     broker.key() + ".max_packet_size",
                     ByteSize.format(broker.maxPacketSize()),
-                    "must be at most " + most + ", a " + PACKETS_IN_HEAP + "th of the heap, or the heap larger (-Xmx)");
+                    "must be at most " + most + " (1/24 of the heap); lower it or raise -Xmx");
         }
     }
 

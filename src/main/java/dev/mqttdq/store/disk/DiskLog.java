@@ -32,6 +32,7 @@ final class DiskLog implements PartitionLog {
 
     private final PartitionDirectory directory;
     private final InstantSource clock;
+    private final OpenFileBudget openFiles;
     private final DirectoryLock lock;
     private final PartitionRecovery recovery;
     private final SettledStore settledStore;
@@ -41,7 +42,13 @@ final class DiskLog implements PartitionLog {
     private long checkpointedEnd;
     private boolean compactionDue = true;
 
-    DiskLog(PartitionDirectory directory, PartitionSettings settings, InstantSource clock, Set<Path> inUse) {
+    DiskLog(
+            PartitionDirectory directory,
+            PartitionSettings settings,
+            InstantSource clock,
+            Set<Path> inUse,
+            OpenFileBudget openFiles) {
+        this.openFiles = openFiles;
         this.directory = directory;
         this.settings = settings;
         this.clock = clock;
@@ -213,7 +220,17 @@ final class DiskLog implements PartitionLog {
     }
 
     @Override
+    public void suspend(boolean idle) {
+        if (!segments.hasOpenFiles()) {
+            openFiles.release(this);
+        } else if (!openFiles.retain(this, idle)) {
+            segments.closeFiles();
+        }
+    }
+
+    @Override
     public void close() {
+        openFiles.release(this);
         try {
             segments.close();
         } finally {

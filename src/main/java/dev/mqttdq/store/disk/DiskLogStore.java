@@ -1,5 +1,6 @@
 package dev.mqttdq.store.disk;
 
+import dev.mqttdq.config.MemoryBudget;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.LogStore;
 import dev.mqttdq.store.PartitionLog;
@@ -16,6 +17,7 @@ public final class DiskLogStore implements LogStore {
 
     private final InstantSource clock;
     private final Disk medium;
+    private final OpenFileBudget openFiles = new OpenFileBudget(MemoryBudget.OF_PROCESS.openSegments());
     private final Set<Path> inUse = ConcurrentHashMap.newKeySet();
 
     /** @param clock timestamps blocks and quarantined files */
@@ -38,7 +40,7 @@ public final class DiskLogStore implements LogStore {
 
     @Override
     public PartitionLog open(LogId id, PartitionSettings settings, Executor owner) {
-        return new DiskLog(new PartitionDirectory(directory(id), medium), settings, clock, inUse);
+        return new DiskLog(new PartitionDirectory(directory(id), medium), settings, clock, inUse, openFiles);
     }
 
     @Override

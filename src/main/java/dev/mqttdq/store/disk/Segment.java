@@ -148,6 +148,10 @@ final class Segment {
         return firstOffset;
     }
 
+    boolean isOpen() {
+        return store != null;
+    }
+
     boolean isEmpty() {
         return endOffset == firstOffset;
     }

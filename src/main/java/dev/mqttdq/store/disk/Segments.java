@@ -361,6 +361,19 @@ final class Segments {
         return block;
     }
 
+    boolean hasOpenFiles() {
+        return !readers.isEmpty() || tail != null && tail.isOpen();
+    }
+
+    /** Frees the buffers of all segments; the next access reopens them. */
+    void closeFiles() {
+        readers.forEach(Segment::close);
+        readers.clear();
+        if (tail != null) {
+            tail.close();
+        }
+    }
+
     private void rememberReader(Segment segment) {
         readers.remove(segment);
         readers.addLast(segment);

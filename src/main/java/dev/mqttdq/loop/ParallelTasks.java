@@ -12,20 +12,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Does the same with many things at the same time, where each may wait some seconds for a broker or its clients. */
-public final class AllAtOnce {
+public final class ParallelTasks {
 
-    private static final Logger log = LoggerFactory.getLogger(AllAtOnce.class);
+    private static final Logger log = LoggerFactory.getLogger(ParallelTasks.class);
 
-    private AllAtOnce() {}
+    private static final int MOST_THREADS = 64;
+
+    private ParallelTasks() {}
 
     /**
      * Returns when all are done or the limit is over; what is not done then goes on. An interrupt ends the waiting alone. One
      * that fails is logged.
      *
-     * @param thread the name of the threads, of which each thing has one
+     * @param thread the name of the threads
      */
     public static <T> void forEach(Collection<T> things, Consumer<T> action, String thread, Duration limit) {
-        ExecutorService workers = Executors.newCachedThreadPool(task -> new Thread(task, thread));
+        ExecutorService workers = Executors.newFixedThreadPool(MOST_THREADS, task -> new Thread(task, thread));
         var all = things.stream()
                 .map(thing -> CompletableFuture.runAsync(() -> action.accept(thing), workers)
                         .whenComplete((done, failure) -> {

@@ -1,0 +1,37 @@
+package dev.mqttdq.config.validation;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.MemoryBudget;
+import dev.mqttdq.config.binding.Findings;
+
+/** Rejects a configuration that cannot fit into the heap, before it stalls the bridges that already run. */
+final class CapacityRules {
+
+    /** A partition holds several files open, and a connection a socket: no heap makes more of them work. */
+    private static final long MOST_OBJECTS = 65_535;
+
+    private CapacityRules() {}
+
+    static void check(Configuration configuration, MemoryBudget budget, Findings findings) {
+        long partitions = configuration.queues().declared().size();
+        long connections = partitions;
+        for (BridgeSettings bridge : configuration.bridges().values()) {
+            if (bridge.enable()) {
+                partitions += bridge.bufferPoolSize();
+                connections += bridge.poolSize() + 1L;
+            }
+        }
+        long required = MemoryBudget.requiredHeap(partitions, connections);
+        String load = partitions + " partitions and " + connections + " connections";
+        String remedy = "; lower buffer_pool_size or pool_size";
+        if (required > budget.heapBytes()) {
+            findings.refuse(
+                    "bridges",
+                    load + " need a heap of at least " + ((required >> 20) + 1) + " MB, but it has "
+                            + (budget.heapBytes() >> 20) + " MB" + remedy + ", or raise -Xmx");
+        } else if (Math.max(partitions, connections) > MOST_OBJECTS) {
+            findings.refuse("bridges", load + " exceed the maximum of " + MOST_OBJECTS + " each" + remedy);
+        }
+    }
+}
