@@ -91,7 +91,8 @@ final class Bridge implements Running {
                 context.sessions(),
                 runtime,
                 new ReceiveBudget(context.network().held()::bytes),
-                new EnqueueCounter(name, counters.queue(), counters::enqueued, context.nanoTime()));
+                new EnqueueCounter(name, counters.queue(), counters::enqueued, context.nanoTime()),
+                counters.source());
         reconfigureIngress(settings);
         inbound = context.flows().inbound(name + "-in", ingress, PartitionChannel.of(partitions.present()));
         context.network().held().join();

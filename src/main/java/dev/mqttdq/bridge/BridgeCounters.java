@@ -5,6 +5,7 @@ import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.egress.SendingContext;
+import dev.mqttdq.ingress.SourceMonitor;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
@@ -43,6 +44,7 @@ final class BridgeCounters {
     private final ConcurrentMap<String, Long> retries = new ConcurrentHashMap<>();
     private final LongSupplier nanoTime;
     private final MeterRegistry registry;
+    private final SourceMonitor source;
     private final Timer enqueue;
     private final Timer publish;
     private volatile @Nullable TestMessage followed;
@@ -50,6 +52,7 @@ final class BridgeCounters {
     BridgeCounters(String bridge, MeterRegistry registry, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.registry = registry;
+        source = new SourceMonitor(bridge, nanoTime);
         enqueue = timer("mqtt_dq_enqueue_latency", "From arrival to the disk", bridge);
         publish = timer("mqtt_dq_publish_latency", "From sending to the remote's acknowledgement", bridge);
     }
@@ -60,6 +63,10 @@ final class BridgeCounters {
                 .tag("bridge", bridge)
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry);
+    }
+
+    SourceMonitor source() {
+        return source;
     }
 
     QueueCounters queue() {
@@ -149,7 +156,10 @@ final class BridgeCounters {
                 local,
                 problem,
                 stalled,
-                false);
+                false,
+                settings.enable() ? source.warnings() : List.of(),
+                source.sessionsLost(),
+                source.brokerDrops());
     }
 
     /** The bridge is configured no longer. */

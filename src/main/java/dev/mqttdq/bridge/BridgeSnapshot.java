@@ -8,6 +8,7 @@ import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.ingress.SourceWarning;
 import dev.mqttdq.lifecycle.History;
 import java.time.Instant;
 import java.util.Collections;
@@ -50,7 +51,10 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param local the session at the source, in the worst state of any node
  * @param problem why no messages come in, or not as they should, or why the bridge does not run; null for nothing
  * @param stalled whether messages wait and none was acknowledged for {@link StatusRules#STALL_LIMIT}
- * @param incomplete whether a node did not tell
+ * @param incomplete whether a node did not respond
+ * @param warnings Conditions at the source broker that lose messages or weaken a guarantee, most severe first
+ * @param sessionsLost How often the source broker no longer had the session on reconnect
+ * @param sourceDropped Messages that the source broker reported as dropped, over all its clients
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.ALWAYS)
@@ -88,6 +92,9 @@ import tools.jackson.databind.annotation.JsonNaming;
     "dead_letters",
     "last_dead_letter",
     "losing",
+    "warnings",
+    "sessions_lost",
+    "source_dropped",
     "buffers",
     "connectors"
 })
@@ -115,13 +122,17 @@ public record BridgeSnapshot(
         Local local,
         @Nullable String problem,
         boolean stalled,
-        boolean incomplete) {
+        boolean incomplete,
+        List<SourceWarning> warnings,
+        long sessionsLost,
+        long sourceDropped) {
 
     public BridgeSnapshot {
         dropByReason = occurred(dropByReason);
         retriedByReason = occurred(retriedByReason);
         buffers = List.copyOf(buffers);
         connectors = List.copyOf(connectors);
+        warnings = List.copyOf(warnings);
     }
 
     private static Map<String, Long> occurred(Map<String, Long> counts) {
@@ -161,7 +172,13 @@ public record BridgeSnapshot(
                         ? (problem == null ? other.problem : problem)
                         : (enabled ? problem : other.problem),
                 stalled || other.stalled,
-                incomplete || other.incomplete);
+                incomplete || other.incomplete,
+                Stream.concat(warnings.stream(), other.warnings.stream())
+                        .distinct()
+                        .toList(),
+                sessionsLost + other.sessionsLost,
+                // All instances read the same counter.
+                Math.max(sourceDropped, other.sourceDropped));
     }
 
     private static <T> @Nullable T either(@Nullable T one, @Nullable T other, BinaryOperator<T> both) {
@@ -213,7 +230,10 @@ public record BridgeSnapshot(
                 Local.SUBSCRIBED,
                 null,
                 false,
-                incomplete);
+                incomplete,
+                List.of(),
+                0,
+                0);
     }
 
     private static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others) {

@@ -10,14 +10,15 @@ import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
-import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.OutboundPublish;
-import dev.mqttdq.mqtt.ReceiveBudget;
+import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.RemoteException.Reason;
 import dev.mqttdq.mqtt.RenewedFiles;
@@ -108,6 +109,8 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
                 .notifying()
                 .at()
                 .forEach(name -> brokers.put(name, Objects.requireNonNull(configuration.broker(name))));
+        // Validation warns that these cannot receive status messages.
+        brokers.values().removeIf(broker -> broker.profile() == Profile.AZURE_IOT_HUB);
         return brokers;
     }
 
@@ -198,7 +201,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
     }
 
     /** One broker that is told, while it can be. */
-    private final class Recipient implements SessionListener {
+    private final class Recipient implements SessionListener<PublishingConnection> {
 
         private final Sender sender;
         private final String name;
@@ -207,7 +210,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
         private final SupervisedSession session;
         private final String topic;
         private final boolean retained;
-        private @Nullable MqttConnection connection;
+        private @Nullable PublishingConnection connection;
         /** Since when an answer is waited for; null where none is. */
         private @Nullable Long asked;
 
@@ -218,32 +221,37 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
             runtime = new SessionRuntime(sender.loop, network, clock);
             String node = sender.configuration.nodeName();
             topic = sender.configuration.notifying().topicOf(node);
-            Profile.Limits limits =
-                    broker.profile() == null ? null : broker.profile().limits();
-            retained = limits == null || limits.retained();
-            SessionListener listener = this;
-            session = new SupervisedSession(
+            Profile.Limits limits = broker.limits();
+            retained = (limits == null || limits.retained())
+                    && (broker.profile() == null || broker.profile().allowsRetain(topic, 0));
+            SessionListener<PublishingConnection> listener = this;
+            session = SupervisedSession.publishing(
                     new ConnectionLog("status messages", nanoTime),
                     sender.loop,
                     network.lane(),
                     () -> new SessionSettings(
-                            broker,
-                            broker.isLocal() ? broker.protoVer() : ProtocolVersion.V4,
-                            // Of 23 bytes, which all brokers take.
-                            "mqtt-dq-status-" + ClientIdHash.of(name + "@" + node),
-                            KEEP_ALIVE,
-                            Duration.ZERO,
-                            0,
-                            0,
-                            limits == null || limits.wills() ? new Will(topic, sender.offline()) : null),
-                    new ReceiveBudget(() -> Long.MAX_VALUE),
+                                    broker,
+                                    broker.isLocal() ? broker.protoVer() : ProtocolVersion.V4,
+                                    // 23 bytes with the default prefix, which every broker accepts.
+                                    (broker.isLocal() ? "mqtt-dq-" : broker.clientidPrefix()) + "status-"
+                                            + ClientIdHash.of(name + "@" + node),
+                                    KEEP_ALIVE,
+                                    Duration.ZERO,
+                                    0,
+                                    0,
+                                    limits == null || limits.wills() ? new Will(topic, sender.offline()) : null,
+                                    ConnectionOptions.DEFAULT)
+                            .negotiatingVersion(),
                     new BackOff(),
                     listener);
         }
 
         void start() {
             if (broker.address() == null) {
-                log.error("status messages for {}: its server is {}, and that is not set", name, broker.server());
+                log.error(
+                        "Cannot publish status messages to {}: its server is {}, and that variable is not set",
+                        name,
+                        broker.server());
                 return;
             }
             RenewedFiles.watch(broker, runtime, session::reconnect);
@@ -251,7 +259,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
         }
 
         @Override
-        public void connected(MqttConnection accepted, Connack connack) {
+        public void connected(PublishingConnection accepted, Connack connack) {
             connection = accepted;
             asked = null;
             send(sender.online(bridges.bridges()));
@@ -263,7 +271,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
         }
 
         void send(byte[] message) {
-            MqttConnection present = connection;
+            PublishingConnection present = connection;
             if (present == null) {
                 return;
             }
@@ -283,7 +291,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
             if (refusal == null) {
                 session.proved();
             } else {
-                log.warn("{} does not take the status message for {}: {}", name, topic, refusal.getMessage());
+                log.warn("{} rejected the status message for {}: {}", name, Printable.of(topic), refusal.getMessage());
             }
         }
 

@@ -4,6 +4,8 @@ import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot.Status;
+import dev.mqttdq.ingress.SourceWarning;
+import dev.mqttdq.mqtt.TakeoverDetector;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.util.List;
@@ -58,6 +60,14 @@ public final class StatusRules {
     /** What to do about it, in one sentence; null where there is nothing to do. */
     static @Nullable String advice(BridgeSnapshot bridge) {
         Finding finding = finding(bridge);
+        SourceWarning warning = sourceWarning(bridge);
+        if (finding == Finding.SOURCE_WARNING && warning != null) {
+            return warning.advice();
+        }
+        String error = error(finding, bridge);
+        if (error != null && error.contains(TakeoverDetector.MARKER)) {
+            return "Give each site its own clientid_prefix";
+        }
         return finding == Finding.OK && bridge.fullAt() != null
                 ? "Have the remote take more, or raise queue.max_total_bytes while there is room"
                 : naming(bridge.source(), finding.advice);
@@ -146,6 +156,9 @@ public final class StatusRules {
         if (storeProblem(bridge) != null) {
             return Finding.STORE_DAMAGED;
         }
+        if (sourceWarning(bridge) != null) {
+            return Finding.SOURCE_WARNING;
+        }
         // Whoever has sent dead letters again or deleted them knows of them.
         if (bridge.losing() != null && !(isSetAside(bridge.losing().reason()) && bridge.lastDeadLetter() == null)) {
             return bridge.deadLetters() > 0 ? Finding.NOT_TAKEN : Finding.LOSING;
@@ -185,6 +198,18 @@ public final class StatusRules {
     private static @Nullable String storeProblem(BridgeSnapshot bridge) {
         return first(Stream.concat(bridge.buffers().stream().filter(BufferSnapshot::broken), bridge.buffers().stream())
                 .map(BufferSnapshot::problem));
+    }
+
+    private static @Nullable SourceWarning sourceWarning(BridgeSnapshot bridge) {
+        return bridge.warnings().stream()
+                .filter(SourceWarning::degraded)
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static @Nullable String sourceProblem(BridgeSnapshot bridge) {
+        SourceWarning warning = sourceWarning(bridge);
+        return warning == null ? null : warning.message();
     }
 
     private static @Nullable String lossesProblem(BridgeSnapshot bridge) {
@@ -277,6 +302,7 @@ public final class StatusRules {
                 StatusRules::storeProblem,
                 "A queue partition lost messages when it was opened",
                 "See the log for what is known to be lost, and check the volume"),
+        SOURCE_WARNING(BridgeStatus.PARTIAL, StatusRules::sourceProblem, "Possible message loss at the source", null),
         LOSING(
                 BridgeStatus.PARTIAL,
                 StatusRules::lossesProblem,

@@ -16,37 +16,38 @@ import org.springframework.boot.context.properties.bind.Name;
  *
  * @param name its key in {@code bridges}
  * @param enable Whether the bridge runs. Disabling it purges its queue.
- * @param renamedFrom The name that this bridge had before: it takes over the messages that wait on disk and at the local broker
- *     under that name.
- * @param source The broker to subscribe at: {@code local}, or a name in <code>remotes</code>.
- * @param remote The broker to forward to: a name in <code>remotes</code>, or {@code local} where {@code source} is another.
- * @param protoVer MQTT version towards the remote: 3.1, 3.1.1 or 5.0. Only 5.0 lets it say that it refuses a message; with the others
- *     what it does not allow is lost without a word, and counts as published.
- * @param clientidPrefix Start of the client ids; the index of the connection follows. Empty stands for the default.
- * @param keepalive MQTT keep alive in seconds, 0 for none. The Server Keep Alive of an MQTT 5 remote wins.
- * @param poolSize Connections to the remote.
- * @param bufferPoolSize Partitions of the queue; partition i uses connection i mod {@code pool_size}. Best a multiple of
+ * @param renamedFrom The bridge's previous name. It takes over the backlog on disk and the session at the source.
+ * @param source The broker to subscribe to: {@code local}, or a name in <code>remotes</code>.
+ * @param remote The broker to forward to: a name in <code>remotes</code>, or {@code local} if {@code source} is a remote.
+ * @param protoVer MQTT version for publishing: 3.1, 3.1.1 or 5.0. Only MQTT 5 can report a rejected message; with older versions,
+ *     a message denied by an ACL can be lost and still count as published.
+ * @param clientidPrefix Client ID prefix, followed by the connection index. Must be unique per site. Empty selects the default.
+ * @param keepalive MQTT keep-alive in seconds; 0 disables it. An MQTT 5 remote's Server Keep Alive overrides it.
+ * @param poolSize Number of connections to the remote. Always 1 with the {@code azure-iot-hub} profile.
+ * @param bufferPoolSize Number of queue partitions; partition i uses connection i mod {@code pool_size}. Use a multiple of
  *     {@code pool_size}.
- * @param filterTopic Topic filter of the messages to forward, or a list of them; what matches several is taken once. {@code +} and
- *     {@code #} as in MQTT; no shared subscription.
- * @param excludeTopic Topic filter, or a list of them, of messages that are not forwarded though {@code filter_topic} matches.
- * @param stripPrefix Topic levels that are cut off the front before {@code ${topic}} is put in, {@code +} being any:
- *     {@code site/+/} makes {@code site/7/temp} to {@code temp}. Each {@code filter_topic} must begin with it.
+ * @param filterTopic Topic filter, or list of filters, to forward. A message that matches several is forwarded once. Wildcards
+ *     are allowed; shared subscriptions are not.
+ * @param excludeTopic Topic filter, or list of filters, to exclude from {@code filter_topic}.
+ * @param stripPrefix Leading topic levels to remove before {@code ${topic}} is substituted; {@code +} matches any level.
+ *     {@code site/+/} turns {@code site/7/temp} into {@code temp}. Every {@code filter_topic} must start with it.
  * @param remoteTopic Topic at the remote; every {@code ${topic}} becomes the topic at the source. Applied when a message is sent.
- * @param enqueueTimeout How long a QoS 1 or 2 message may wait for the disk before a warning; it is not lost.
- * @param maxInflight Most unacknowledged messages of a connection, never above the remote's Receive Maximum; and of each
- *     partition at most 4 MB, or one message.
- * @param remoteQos QoS towards the remote; {@code ${qos}} keeps the message's own, and {@code at_most_1} makes 1 of 2.
- * @param remoteRetain Retain flag towards the remote; {@code ${retain}} keeps the message's own.
- * @param maxPublishRetries Attempts in all before a message is dropped; -1 never drops, 0 acts as 1.
- * @param ackTimeout Without any acknowledgement for so many seconds a connection is renewed.
- * @param maxPublishRate Most messages per second of the bridge towards the remote; 0 for no limit.
- * @param topicInterval At most one message of a topic goes out in so many milliseconds. The last one always does, at the end of that
- *     time; those between are lost ({@code topic_interval}). 0 for no limit.
- * @param maxHops Counts in the user property {@code mqtt-dq-hops} how often a message was forwarded, and drops those that were
- *     so often already; stops loops between MQTT 5 brokers. 0 counts nothing.
- * @param site Name of this site, for bridges that carry the same topics in both directions: it is put on all that they forward (user
- *     property {@code mqtt-dq-site}), and what has it already is not taken. Another one at each site, and MQTT 5 all the way.
+ * @param enqueueTimeout Disk write latency in milliseconds above which a QoS 1 or 2 message logs a warning. The message is not
+ *     lost.
+ * @param maxInflight Maximum in-flight messages per connection. The remote's Receive Maximum and the memory budget also apply.
+ * @param remoteQos QoS for publishing. {@code ${qos}} keeps the message's QoS; {@code at_most_1} downgrades QoS 2 to QoS 1.
+ * @param remoteRetain Retain flag for publishing; {@code ${retain}} keeps the message's flag.
+ * @param maxPublishRetries Total attempts before a message is dead-lettered; 0 acts as 1. With -1 attempts are unlimited, and
+ *     only poison and undeliverable messages are dead-lettered.
+ * @param ackTimeout Acknowledgement timeout in seconds, after which the bridge reconnects. Transfer time of large messages is not
+ *     counted.
+ * @param maxPublishRate Maximum messages per second that the bridge publishes; 0 for no limit.
+ * @param topicInterval Minimum interval in milliseconds between messages of one topic. The latest message is sent when the
+ *     interval ends; earlier ones are dropped ({@code topic_interval}). 0 for no limit.
+ * @param maxHops Drops messages that were already forwarded this many times, counted in the user property {@code mqtt-dq-hops}.
+ *     Stops loops between MQTT 5 brokers. 0 disables counting.
+ * @param site Unique site name for bridging the same topics in both directions. Forwarded messages carry it in the user property
+ *     {@code mqtt-dq-site}, and messages that already carry it are skipped. Requires MQTT 5 end to end.
  */
 public record BridgeSettings(
         String name,
@@ -83,6 +84,11 @@ public record BridgeSettings(
         @DefaultValue("0") @Min(0) @Max(1_000) int maxHops,
         @Nullable String site,
         StorageSettings queue) {
+
+    public BridgeSettings {
+        // A second connection would need a second device identity.
+        poolSize = remote.profile() == Profile.AZURE_IOT_HUB ? 1 : poolSize;
+    }
 
     /** What is not taken though its topic matches. */
     public TopicFilters excluded() {

@@ -3,7 +3,6 @@ package dev.mqttdq.config;
 import dev.mqttdq.message.Qos;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
-import jakarta.validation.constraints.Pattern;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,25 +19,30 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param name as bridges name it: its key in {@code remotes}, or {@link #LOCAL}
  * @param broker Address of the broker as {@code host:port}, IPv6 in brackets. Without a port: 1883, with TLS 8883; with
  *     {@code transport = ws} 80 and 443.
- * @param username User to log in as. Empty: no credentials are sent.
- * @param password Password of that user.
- * @param access On which way it is reached, and files with the login.
- * @param profile The service that this is: what it would hang up at is changed, or becomes a dead letter,
- *     before it is sent.
- * @param connectTimeout How many seconds an attempt to connect may take, up to CONNACK.
- * @param connections Connections that all bridges to this broker share, for services that count them; 0: each bridge has
- *     {@code pool_size} of its own. Limits hold for all together. A bridge with this broker as its {@code source} has one more.
- * @param protoVer MQTT version to subscribe with: 3.1.1 (the retain flag is lost then) or 5.0. This and all that follows is for
- *     bridges that have the broker as their {@code source}, and for message queues.
- * @param keepalive MQTT keep alive in seconds, 0 for none.
- * @param clientidPrefix Start of the client ids; at a remote its name and the bridge's follow, and each site that subscribes there
- *     needs one of its own. Empty stands for the default.
- * @param sessionExpiry For how many seconds the broker keeps messages while this service is away.
- * @param receiveMaximum Most unacknowledged QoS 1 and 2 messages of a bridge.
- * @param maxPacketSize Maximum size of a received message, with its topic and properties. A larger one is acknowledged, dropped and
- *     counted ({@code too_large}). {@code auto} is the highest value allowed: 1/24 of the heap.
- * @param subscribeQos Highest QoS to receive with.
- * @param retainHandling Whether the broker sends retained messages: 0 at each subscribing, 1 at a new subscription, 2 never.
+ * @param username User name for authentication. Leave empty for anonymous access.
+ * @param password Password for authentication. Only MQTT 5 allows one without a user name.
+ * @param access Transport, proxy and credential files.
+ * @param profile Cloud provider profile. Messages that exceed the provider's limits are adapted or dead-lettered before sending.
+ * @param profileLimits Overrides for single limits of the profile.
+ * @param connectTimeout Timeout in seconds for a connection attempt, up to CONNACK.
+ * @param connections Number of connections shared by all bridges that publish to this broker; the broker's limits apply to their
+ *     combined traffic. 0 gives each bridge its own {@code pool_size} connections. A bridge with this broker as its
+ *     {@code source} opens one more.
+ * @param protocol MQTT version for subscribing: {@code v5}, {@code v4} (3.1.1, which loses the retain flag and properties), or
+ *     {@code auto} to try 5 and fall back to 3.1.1. This and the following settings apply to bridges with this broker as their
+ *     {@code source}, and to message queues.
+ * @param keepalive MQTT keep-alive in seconds; 0 disables it.
+ * @param clientidPrefix Client ID prefix for subscribing. At a remote it is followed by the remote's and the bridge's name, and
+ *     must be unique per site. After a change, the old session is drained and ended. Empty selects the default.
+ * @param sessionExpiry Seconds for which the broker keeps the session and its messages while this service is disconnected.
+ * @param receiveMaximum Maximum unacknowledged incoming QoS 1 and 2 messages per bridge or queue. Lower values make mosquitto
+ *     drop messages in bursts. Memory is bounded independently.
+ * @param maxPacketSize Maximum size of a received message, with its topic and properties. A larger one is acknowledged, dropped
+ *     and counted ({@code too_large}). {@code auto} is the highest value allowed: 1/24 of the heap.
+ * @param subscribeQos Maximum QoS of the subscription.
+ * @param retainHandling When existing retained messages are received: 0 on every subscribe, 1 on a new subscription, 2 never.
+ * @param watchDrops Whether to subscribe to {@code $SYS/broker/publish/messages/dropped} (mosquitto) and warn when it grows. Not
+ *     used with a profile.
  * @param shadowsLocal true for a remote with the deprecated name {@link #LOCAL}; otherwise null
  * @param certificates SHA-256 of those that it may show; null where only {@code ssl} says what is checked
  */
@@ -50,39 +54,42 @@ public record BrokerSettings(
         SslSettings ssl,
         @Name("") AccessSettings access,
         @Nullable Profile profile,
+        ProfileOverrides profileLimits,
 
         @Name("connect_timeout_s") @DefaultValue("30") @Min(1)
         Duration connectTimeout,
 
         @Quiet @DefaultValue("0") @Min(0) int connections,
 
-        @Quiet @DefaultValue("v5") @Pattern(regexp = "v4|v5")
-        ProtocolVersion protoVer,
+        @Quiet @Name("proto_ver") @DefaultValue("auto") SourceProtocol protocol,
 
         @Quiet @Name("keepalive_s") @DefaultValue("60") @Min(0) @Max(65_535)
         Duration keepalive,
 
-        @Quiet @DefaultValue("mqtt-dq-") String clientidPrefix,
+        @Quiet @DefaultValue(DEFAULT_PREFIX) String clientidPrefix,
 
         @Quiet @Name("session_expiry_s") @DefaultValue("86400") @Min(1)
         Duration sessionExpiry,
 
-        @Quiet @DefaultValue("1024") @Min(1) @Max(65_535) int receiveMaximum,
+        @Quiet @DefaultValue("65535") @Min(1) @Max(65_535) int receiveMaximum,
 
         @Quiet @DefaultValue("auto") long maxPacketSize,
         @Quiet @DefaultValue("2") Qos subscribeQos,
         @Quiet @DefaultValue("2") @Min(0) @Max(2) int retainHandling,
+        @Quiet @DefaultValue("true") boolean watchDrops,
         @Nullable Boolean shadowsLocal,
         @Nullable List<String> certificates) {
 
     /** What the local broker is called where bridges name their brokers. */
     public static final String LOCAL = "local";
 
+    private static final String DEFAULT_PREFIX = "mqtt-dq-";
+
     public BrokerSettings {
         broker = broker.withPort(ssl, access);
         if (profile != null) {
-            subscribeQos = subscribeQos.atMost(profile.limits().qos());
-            protoVer = profile.isBeforeV5() ? ProtocolVersion.V4 : protoVer;
+            subscribeQos = subscribeQos.atMost(profileLimits.limitsOf(profile).qos());
+            protocol = profile.isBeforeV5() ? SourceProtocol.V4 : protocol;
         }
     }
 
@@ -138,5 +145,27 @@ public record BrokerSettings(
     /** The name of the environment variable that the server should have come from but is not set. */
     public Optional<String> unresolvedVariable() {
         return broker.isKnown() ? Optional.empty() : VariableReference.nameIn(server());
+    }
+
+    /** The MQTT version that is tried first for subscribing. */
+    public ProtocolVersion protoVer() {
+        return protocol == SourceProtocol.V4 ? ProtocolVersion.V4 : ProtocolVersion.V5;
+    }
+
+    /** The limits of the profile with their overrides; null without a profile. */
+    public Profile.@Nullable Limits limits() {
+        return profile == null ? null : profileLimits.limitsOf(profile);
+    }
+
+    public boolean hasDefaultClientIdPrefix() {
+        return clientidPrefix.equals(DEFAULT_PREFIX);
+    }
+
+    /** The MQTT version used for subscribing. */
+    public enum SourceProtocol {
+        /** MQTT 5, or 3.1.1 if the broker does not support that. */
+        AUTO,
+        V4,
+        V5
     }
 }

@@ -8,11 +8,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.bind.Name;
 
 /**
- * How this instance says how it is, for where nobody can come and ask.
+ * Status messages over MQTT, for sites that cannot be scraped.
  *
- * @param topic Topic of the message, which is retained; every <code>${node}</code> becomes {@code node-name}.
- * @param at Who gets it: names of remotes, and {@code local}. Empty: nobody.
- * @param interval After how many seconds it is sent again where nothing has changed.
+ * @param topic Topic of the retained status message; <code>${node}</code> is replaced by {@code node-name}.
+ * @param at Brokers to publish to: names of remotes, or {@code local}. Empty disables status messages.
+ * @param interval Seconds between status messages if nothing changes.
  */
 public record NotifySettings(
         @DefaultValue("mqtt-dq/${node}")

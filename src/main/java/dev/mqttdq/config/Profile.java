@@ -2,14 +2,15 @@ package dev.mqttdq.config;
 
 import dev.mqttdq.message.Qos;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a service does not take, though MQTT has it; most hang up at it without a word. Where each limit stands, and since when, is in
- * docs/clouds.md.
+ * The MQTT limits of a cloud provider; most close the connection when one is exceeded. Sources are listed in
+ * docs/bridges/cloud-providers.md.
  */
 @SuppressWarnings("ImmutableEnumChecker") // Limits are numbers.
 public enum Profile {
@@ -19,7 +20,7 @@ public enum Profile {
             ".*"),
     AZURE_EVENT_GRID(
             ".*\\.ts\\.eventgrid\\.azure\\.net",
-            new Limits(Qos.AT_LEAST_ONCE, false, false, 512 << 10, 256, 8, 1_160, 100, 100),
+            new Limits(Qos.AT_LEAST_ONCE, true, true, 512 << 10, 256, 8, 1_160, 1_000, 1_000),
             ".*"),
     AZURE_IOT_HUB(
             ".*\\.azure-devices\\.(net|cn)",
@@ -78,17 +79,31 @@ public enum Profile {
     }
 
     /** Why it hangs up at a message with this topic; empty where it does not. */
-    public Optional<String> refuses(String topic) {
+    public Optional<String> refuses(String topic, Limits limits) {
         int bytes = topic.getBytes(StandardCharsets.UTF_8).length;
         int levels = RULE.matcher(topic).replaceFirst("").split("/", -1).length;
         if (!topics.matcher(topic).matches()) {
-            return Optional.of(this + " takes other topics only");
+            return Optional.of(this + " accepts only its own topics");
         }
         return bytes > limits.topic
-                ? Optional.of("it is " + bytes + " bytes long and " + this + " takes " + limits.topic)
+                ? Optional.of("it is " + bytes + " bytes long and " + this + " allows " + limits.topic)
                 : levels > limits.levels
-                        ? Optional.of("it has " + levels + " levels and " + this + " takes " + limits.levels)
+                        ? Optional.of("it has " + levels + " levels and " + this + " allows " + limits.levels)
                         : Optional.empty();
+    }
+
+    /** Whether this message may have the retain flag, provided that the provider supports it at all. */
+    public boolean allowsRetain(String topic, int payloadBytes) {
+        return switch (this) {
+            case AWS_IOT_CORE -> !topic.startsWith("$");
+            case AZURE_EVENT_GRID -> payloadBytes <= 64 << 10;
+            default -> true;
+        };
+    }
+
+    /** The pause between SUBSCRIBE packets; Event Grid allows five per second. */
+    public Duration subscribeInterval() {
+        return this == AZURE_EVENT_GRID ? Duration.ofMillis(250) : Duration.ZERO;
     }
 
     /** The service that a host belongs to. */

@@ -13,9 +13,8 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
 import dev.mqttdq.mqtt.HeapShare;
-import dev.mqttdq.mqtt.MqttConnection;
 import dev.mqttdq.mqtt.Network.Lane;
-import dev.mqttdq.mqtt.ReceiveBudget;
+import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.RemoteException.Reason;
 import dev.mqttdq.mqtt.SessionListener;
@@ -57,7 +56,7 @@ import org.springframework.messaging.support.GenericMessage;
  * <p>Belongs to a loop on the thread that serves its connection, so that answers are heard where they come, and connectors of a
  * bridge use several processors; {@link #snapshot} and {@link #lastProgressNanos} may be called from any thread.
  */
-final class Connector implements SessionListener {
+final class Connector implements SessionListener<PublishingConnection> {
 
     /** MQTT 5.0 section 2.4: some brokers have a limit that they do not announce. */
     private static final int PACKET_TOO_LARGE = 0x95;
@@ -79,7 +78,7 @@ final class Connector implements SessionListener {
     private RateLimit rateLimit;
     private List<PartitionFeed> feeds;
 
-    private @Nullable MqttConnection connection;
+    private @Nullable PublishingConnection connection;
     private Connack limits = Connack.UNLIMITED;
     private boolean started;
     private boolean loweredWarned;
@@ -134,9 +133,7 @@ final class Connector implements SessionListener {
         loop = lane.loopOfBridge(
                 settings.name(), "connector-" + index, shared.runtime().loop()::nanoTime);
         feeds = feeds(partitions);
-        // Nothing comes in on this side.
-        ReceiveBudget none = new ReceiveBudget(() -> Long.MAX_VALUE);
-        session = new SupervisedSession(shared.connections(), loop, lane, this::session, none, new BackOff(), this);
+        session = SupervisedSession.publishing(shared.connections(), loop, lane, this::session, new BackOff(), this);
         lastProgress = loop.nanoTime();
         snapshot = snapshot(0);
     }
@@ -318,10 +315,10 @@ final class Connector implements SessionListener {
     }
 
     @Override
-    public void connected(MqttConnection connection, Connack connack) {
+    public void connected(PublishingConnection connection, Connack connack) {
         this.connection = connection;
-        Profile profile = settings.remote().profile();
-        limits = profile == null ? connack : connack.within(profile.limits());
+        Profile.Limits profile = settings.remote().limits();
+        limits = profile == null ? connack : connack.within(profile);
         problem = null;
         loweredWarned = false;
         lastProgress = now();
@@ -389,7 +386,7 @@ final class Connector implements SessionListener {
 
     private void pump() {
         feeds.forEach(PartitionFeed::recordPublished);
-        MqttConnection current = connection;
+        PublishingConnection current = connection;
         if (current == null || !started || paused || renewing) {
             publishSnapshot();
             return;

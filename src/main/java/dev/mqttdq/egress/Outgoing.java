@@ -34,20 +34,20 @@ sealed interface Outgoing {
             return new Impossible(DropReason.INVALID_TOPIC, "its remote topic is " + topicBytes + " bytes long");
         }
         if (topic.isEmpty() || !isPublishable(topic, topicBytes)) {
-            return new Impossible(DropReason.INVALID_TOPIC, "its remote topic is no valid topic name");
+            return new Impossible(DropReason.INVALID_TOPIC, "its remote topic is not a valid topic name");
         }
         Profile profile = settings.remote().profile();
         if (profile != null) {
-            Optional<String> refusal = profile.refuses(topic);
+            Profile.Limits provider = settings.remote().profileLimits().limitsOf(profile);
+            Optional<String> refusal = profile.refuses(topic, provider);
             int payload = message.payload().length;
             if (refusal.isPresent()) {
-                return new Impossible(DropReason.INVALID_TOPIC, "its remote topic is not taken: " + refusal.get());
+                return new Impossible(DropReason.INVALID_TOPIC, "its remote topic is not allowed: " + refusal.get());
             }
-            if (payload > profile.limits().payload()) {
+            if (payload > provider.payload()) {
                 return new Impossible(
                         DropReason.PACKET_TOO_LARGE,
-                        "its payload has " + payload + " bytes and " + profile + " takes "
-                                + profile.limits().payload());
+                        "its payload has " + payload + " bytes and " + profile + " allows " + provider.payload());
             }
         }
         Optional<BridgeMessage> unexpired = message.unexpired(nowMillis);
@@ -71,14 +71,16 @@ sealed interface Outgoing {
         Qos wanted = settings.remoteQos().apply(message.qos());
         Qos qos = wanted.atMost(limits.maximumQos());
         boolean retained = settings.remoteRetain().apply(message.retain());
-        boolean retain = retained && limits.retainAvailable();
+        boolean retain = retained
+                && limits.retainAvailable()
+                && (profile == null || profile.allowsRetain(topic, message.payload().length));
         OutboundPublish publish =
                 new OutboundPublish(topic, message.payload(), qos, retain, v5 ? properties : MessageProperties.NONE);
         long size = publish.packetSize();
         if (size > limits.maximumPacketSize()) {
             return new Impossible(
                     DropReason.PACKET_TOO_LARGE,
-                    "it is " + size + " bytes long and the remote takes " + limits.maximumPacketSize());
+                    "it is " + size + " bytes long and the remote allows " + limits.maximumPacketSize());
         }
         return new Send(publish, qos != wanted || retain != retained);
     }

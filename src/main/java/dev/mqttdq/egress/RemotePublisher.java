@@ -1,6 +1,6 @@
 package dev.mqttdq.egress;
 
-import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.PublishingConnection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.integration.handler.AbstractReplyProducingMessageHandler;
@@ -18,7 +18,7 @@ public final class RemotePublisher extends AbstractReplyProducingMessageHandler 
      *
      * @param alone whether it is a single one, to find out whether that is why connections ended
      */
-    record Deliveries(MqttConnection connection, boolean alone, List<Delivery> all) {}
+    record Deliveries(PublishingConnection connection, boolean alone, List<Delivery> all) {}
 
     @Override
     protected @Nullable Object handleRequestMessage(Message<?> message) {

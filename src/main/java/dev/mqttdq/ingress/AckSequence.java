@@ -1,7 +1,7 @@
 package dev.mqttdq.ingress;
 
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.SubscribingConnection;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
@@ -13,7 +13,7 @@ import java.util.Optional;
  */
 final class AckSequence {
 
-    private final MqttConnection connection;
+    private final SubscribingConnection connection;
     private final Runnable first;
     private final Deque<Ticket> owed = new ArrayDeque<>();
     private boolean begun;
@@ -21,12 +21,12 @@ final class AckSequence {
     private boolean due;
 
     /** @param first run when the first acknowledgement leaves */
-    AckSequence(MqttConnection connection, Runnable first) {
+    AckSequence(SubscribingConnection connection, Runnable first) {
         this.connection = connection;
         this.first = first;
     }
 
-    MqttConnection connection() {
+    SubscribingConnection connection() {
         return connection;
     }
 

@@ -59,10 +59,10 @@ public final class EnqueueCounter {
     /** One was not stored by the disk, which has counted it. */
     void warn(String topic, @Nullable String why) {
         drops.warn(suppressed -> log.warn(
-                "{}: a message for {} is dropped: {}; {} more since the last line",
+                "{}: dropped a message for {}: {}{}",
                 name,
                 Printable.of(topic),
                 why,
-                suppressed));
+                RepeatedWarning.suppressed(suppressed)));
     }
 }

@@ -1,20 +1,22 @@
 package dev.mqttdq.ingress;
 
-import dev.mqttdq.config.BrokerSettings;
-import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.InboundPublish;
-import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.RemoteException.Reason;
 import dev.mqttdq.mqtt.RenewedFiles;
 import dev.mqttdq.mqtt.SessionRuntime;
+import dev.mqttdq.mqtt.SharedSubscriptionProbe;
+import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.StorageException;
@@ -57,10 +59,17 @@ public final class IngressAdapter extends MessageProducerSupport {
     private final EventLoop loop;
     private final ReceiveBudget handOver;
     private final EnqueueCounter enqueued;
-    private final LocalSession session;
+    private final SessionHandover sessions;
+    private final SourceMonitor monitor;
+    private final BrokerDropWatch dropWatch;
+
+    /** Filters of an earlier configuration, for which the session may still deliver messages. */
+    private final TopicFilters earlierFilters;
+
+    private volatile @Nullable SubscribingConnection replayingRetained;
     private final Copies copies;
     private final RepeatedWarning slowDisk;
-    private final RepeatedWarning foreign;
+
     private final AtomicLong arrivals = new AtomicLong();
 
     private volatile Duration enqueueTimeout = Duration.ofSeconds(5);
@@ -79,28 +88,70 @@ public final class IngressAdapter extends MessageProducerSupport {
             SessionRuntime runtime,
             ReceiveBudget handOver,
             EnqueueCounter enqueued) {
+        this(
+                subscription,
+                sessions,
+                runtime,
+                handOver,
+                enqueued,
+                new SourceMonitor(subscription.bridge(), runtime.loop()::nanoTime));
+    }
+
+    /** @param monitor keeps warnings and counts beyond the life of this adapter */
+    public IngressAdapter(
+            LocalSubscription subscription,
+            LocalSessionNotes notes,
+            SessionRuntime runtime,
+            ReceiveBudget handOver,
+            EnqueueCounter enqueued,
+            SourceMonitor monitor) {
+        this.monitor = monitor;
         this.subscription = subscription;
         this.handOver = handOver;
         this.enqueued = enqueued;
         this.runtime = runtime;
         loop = runtime.loop();
         slowDisk = new RepeatedWarning(loop::nanoTime);
-        foreign = new RepeatedWarning(loop::nanoTime);
+
         lastLoop = loop.nanoTime() - LOOP_SHOWN.toNanos();
         copies = new Copies(subscription);
-        session = new LocalSession(subscription, sessions, runtime, handOver, this);
+        dropWatch = new BrokerDropWatch(subscription, monitor);
+        earlierFilters = new TopicFilters(notes.earlierFilters(subscription).stream()
+                .map(filter -> new TopicFilter(filter.replaceFirst("^\\$share/[^/]+/", "")))
+                .toList());
+        sessions = new SessionHandover(
+                subscription,
+                notes,
+                loop,
+                monitor,
+                (next, consumes) -> new LocalSession(
+                        next, notes, runtime, handOver, this, consumes ? this::arrived : MessageListener.NONE));
+    }
+
+    SourceMonitor monitor() {
+        return monitor;
+    }
+
+    BrokerDropWatch dropWatch() {
+        return dropWatch;
+    }
+
+    /** MQTT 3.1.1 has no Retain Handling, but it flags exactly the retained messages that a SUBSCRIBE replays. */
+    void skipRetainedOn(SubscribingConnection connection) {
+        replayingRetained = connection;
     }
 
     /** The session as of the last change; any thread may ask. */
     public IngressState state() {
-        IngressState now = session.state();
+        IngressState now = sessions.state();
         boolean looping = now.subscribed() && loop.nanoTime() - lastLoop < LOOP_SHOWN.toNanos();
-        return looping ? now.with("messages come back that were forwarded max_hops times before") : now;
+        String problem = looping ? "messages come back that were forwarded max_hops times before" : now.problem();
+        return new IngressState(now.connected(), now.subscribed(), problem, now.presence(), monitor.warnings());
     }
 
     /** Done when the local broker has granted the subscription for the first time: nothing is missed from then on. */
     public CompletableFuture<Void> subscribed() {
-        return session.subscribed().copy();
+        return sessions.subscribed().copy();
     }
 
     /**
@@ -109,12 +160,12 @@ public final class IngressAdapter extends MessageProducerSupport {
      * Does nothing where it has begun.
      */
     public void leave() {
-        loop.execute(session::leave);
+        loop.execute(() -> sessions.setLeaving(true));
     }
 
     /** Subscribes again after {@link #leave}, however far that was; does nothing where it stays anyway. */
     public void stay() {
-        loop.execute(session::stay);
+        loop.execute(() -> sessions.setLeaving(false));
     }
 
     /**
@@ -130,25 +181,18 @@ public final class IngressAdapter extends MessageProducerSupport {
 
     @Override
     protected void doStart() {
-        BrokerSettings source = subscription.source();
-        if (source.protoVer() != ProtocolVersion.V5) {
-            log.warn(
-                    "{}: {}.proto_ver = {}: {} does not tell whether a message was retained",
-                    subscription.bridge(),
-                    source.key(),
-                    source.protoVer().label(),
-                    source.called());
-        }
-        RenewedFiles.watch(subscription.source(), runtime, session::reconnect);
+        monitor.clearConditions();
+        RenewedFiles.watch(
+                subscription.source(), runtime, () -> sessions.session().reconnect());
         loop.execute(() -> {
-            session.start();
+            sessions.start();
             scan();
         });
     }
 
     @Override
     protected void doStop() {
-        loop.execute(session::stop);
+        loop.execute(sessions::stop);
     }
 
     /**
@@ -175,7 +219,7 @@ public final class IngressAdapter extends MessageProducerSupport {
 
     /** Whether no messages are on their way here, all are stored, and those of the present connection acknowledged. */
     boolean areSettled() {
-        MqttConnection connection = session.current();
+        SubscribingConnection connection = sessions.session().current();
         AckSequence present = acknowledgements;
         boolean owing = present != null
                 && present.connection() == connection
@@ -189,8 +233,8 @@ public final class IngressAdapter extends MessageProducerSupport {
     }
 
     /** On the thread of the connection, which must not wait. */
-    void arrived(MqttConnection connection, List<InboundPublish> publishes) {
-        arrivals.addAndGet(publishes.size());
+    void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
+        boolean skipRetained = connection == replayingRetained;
         AckSequence owed = sequence(connection);
         long now = loop.nanoTime();
         long arrivedAt = runtime.wallClock().millis();
@@ -199,7 +243,7 @@ public final class IngressAdapter extends MessageProducerSupport {
         for (InboundPublish publish : publishes) {
             AckSequence.Ticket ticket =
                     publish.qos() == Qos.AT_MOST_ONCE ? null : owed.open(publish.packetId(), publish.qos(), now);
-            if (isWanted(publish)) {
+            if (isApplicationMessage(publish) && !(skipRetained && publish.retain()) && isWanted(publish)) {
                 BridgeMessage message = publish.message(arrivedAt);
                 bytes += message.weight();
                 wanted.add(new Arrival(this, message, ticket, now));
@@ -213,30 +257,77 @@ public final class IngressAdapter extends MessageProducerSupport {
         }
     }
 
+    /** Counts the message, unless it belongs to this service's own monitoring. */
+    private boolean isApplicationMessage(InboundPublish publish) {
+        String topic = publish.topic();
+        if (topic.equals(BrokerDropWatch.TOPIC)) {
+            long received = arrivals.get();
+            loop.execute(() -> dropWatch.observe(publish.payload(), received));
+            if (!subscription.wanted().filter().matches(topic)) {
+                return false;
+            }
+        } else if (topic.startsWith(SharedSubscriptionProbe.TOPIC_PREFIX)) {
+            return false;
+        }
+        arrivals.incrementAndGet();
+        return true;
+    }
+
+    private void discard(String topic, InboundPublish.Skipped skipped) {
+        String limit = subscription.source().key() + ".max_packet_size";
+        switch (skipped.defect()) {
+            case TOO_LARGE ->
+                discard(
+                        DropReason.TOO_LARGE,
+                        topic,
+                        "it has " + skipped.packetBytes() + " bytes, more than " + limit,
+                        "Raise " + limit + ", and the heap size if necessary");
+            case INVALID_TOPIC ->
+                discard(
+                        DropReason.INVALID_TOPIC,
+                        topic,
+                        "its topic is empty or contains +, # or NUL",
+                        "Change the publisher's topic; RabbitMQ turns * into +");
+            case MALFORMED_PROPERTIES ->
+                discard(
+                        DropReason.MALFORMED,
+                        topic,
+                        "its MQTT 5 properties cannot be decoded",
+                        "Correct the publisher, or report the fault to the broker's vendor");
+        }
+    }
+
+    private void discard(DropReason reason, String topic, String cause, String advice) {
+        monitor.show(
+                SourceMonitor.Kind.MESSAGE_DISCARDED,
+                true,
+                "a message for " + Printable.of(topic) + " was dropped (" + reason.label() + "): " + cause,
+                advice);
+        enqueued.drop(reason, topic, cause);
+    }
+
     private boolean isWanted(InboundPublish publish) {
         Selection wanted = subscription.wanted();
         String topic = publish.topic();
         if (wanted.leavesOut(publish) || copies.isOneMore(publish)) {
             return false;
         }
-        if (publish.passedOver() > 0) {
-            String limit = subscription.source().key() + ".max_packet_size";
-            enqueued.drop(DropReason.TOO_LARGE, topic, "it has " + publish.passedOver() + " bytes, more than " + limit);
+        if (publish.skipped() != null) {
+            discard(topic, publish.skipped());
             return false;
         }
         if (!wanted.filter().matches(topic)) {
-            // The persistent session still holds a subscription of an earlier configuration.
-            foreign.warn(suppressed -> log.warn(
-                    "{}: {} sent {}, which {} does not match; {} more since the last line",
-                    subscription.bridge(),
-                    subscription.source().called(),
-                    Printable.of(topic),
-                    String.join(", ", subscription.subscribedFilters()),
-                    suppressed));
+            if (!earlierFilters.matches(topic)) {
+                discard(
+                        DropReason.UNMATCHED,
+                        topic,
+                        "its topic matches no configured filter",
+                        "Write the filter as the broker delivers the topic; RabbitMQ turns . into /");
+            }
             return false;
         }
         if (wanted.maxHops() > 0 && Hops.of(publish.properties()) >= wanted.maxHops()) {
-            String why = "it has been forwarded max_hops times before: bridges face each other";
+            String why = "it was already forwarded max_hops times, which indicates a bridge loop";
             enqueued.drop(DropReason.LOOP, topic, why);
             lastLoop = loop.nanoTime();
             return false;
@@ -249,10 +340,11 @@ public final class IngressAdapter extends MessageProducerSupport {
     }
 
     /** The first message of a connection may come before the session has it; both name the connection. */
-    private AckSequence sequence(MqttConnection connection) {
+    private AckSequence sequence(SubscribingConnection connection) {
         AckSequence present = acknowledgements;
         if (present == null || present.connection() != connection) {
-            present = new AckSequence(connection, () -> loop.execute(() -> session.proved(connection)));
+            present = new AckSequence(
+                    connection, () -> loop.execute(() -> sessions.session().proved(connection)));
             acknowledgements = present;
         }
         return present;
@@ -262,10 +354,11 @@ public final class IngressAdapter extends MessageProducerSupport {
     private void scan() {
         loop.schedule(SCAN, () -> {
             AckSequence present = acknowledgements;
-            if (present != null && session.current() != null) {
+            if (present != null && sessions.session().current() != null) {
                 present.oldestSinceNanos().ifPresent(this::warnIfSlow);
             }
             if (isRunning()) {
+                sessions.session().checkForTakeover();
                 scan();
             }
         });
@@ -319,8 +412,8 @@ public final class IngressAdapter extends MessageProducerSupport {
             adapter.handOver.release(message.weight());
             if (reason.kind() != StorageException.Kind.CLOSED) {
                 // Not acknowledged: on a new connection the broker delivers it again.
-                String why = "the disk did not take a message: " + reason.getMessage();
-                adapter.loop.execute(() -> adapter.session.renew(new RemoteException(Reason.OTHER, why)));
+                String why = "failed to store a message: " + reason.getMessage();
+                adapter.loop.execute(() -> adapter.sessions.session().renew(new RemoteException(Reason.OTHER, why)));
             }
         }
     }

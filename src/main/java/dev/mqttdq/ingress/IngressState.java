@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,15 +8,31 @@ import org.jspecify.annotations.Nullable;
  *
  * @param problem why no messages come in, or where subscribed, what is wrong with them; null while the broker has not
  *     answered yet, and where none are wanted
+ * @param warnings the active warnings about the source broker
  */
 public record IngressState(
-        boolean connected, boolean subscribed, @Nullable String problem, Presence presence) {
+        boolean connected,
+        boolean subscribed,
+        @Nullable String problem,
+        Presence presence,
+        List<SourceWarning> warnings) {
+
+    IngressState(boolean connected, boolean subscribed, @Nullable String problem, Presence presence) {
+        this(connected, subscribed, problem, presence, List.of());
+    }
 
     /** Before the first attempt has ended. */
     public static final IngressState INITIAL = new IngressState(false, false, null, Presence.STAYING);
 
-    IngressState with(String otherProblem) {
-        return new IngressState(connected, subscribed, otherProblem, presence);
+    /** The problem, or else the most severe degrading warning with its remedy; null if there is neither. */
+    public @Nullable String problemOrWarning() {
+        return problem != null
+                ? problem
+                : warnings.stream()
+                        .filter(SourceWarning::degraded)
+                        .findFirst()
+                        .map(warning -> warning.message() + ". " + warning.advice())
+                        .orElse(null);
     }
 
     /** Why the broker has not forgotten the session yet, of one that is leaving. */

@@ -1,28 +1,36 @@
 package dev.mqttdq.ingress;
 
 import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.ingress.IngressState.Presence;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
-import dev.mqttdq.mqtt.InboundPublish;
-import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.MessageListener;
+import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.RemoteException.Reason;
 import dev.mqttdq.mqtt.SessionListener;
 import dev.mqttdq.mqtt.SessionRuntime;
-import dev.mqttdq.mqtt.SessionSettings;
+import dev.mqttdq.mqtt.SharedSubscriptionProbe;
+import dev.mqttdq.mqtt.Suback;
+import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.SupervisedSession;
+import dev.mqttdq.mqtt.TakeoverDetector;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Set;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,26 +50,32 @@ import org.slf4j.event.Level;
  *
  * <p>Belongs to the loop; any thread may ask for {@link #state}.
  */
-final class LocalSession implements SessionListener {
+final class LocalSession implements SessionListener<SubscribingConnection> {
 
     private static final Logger log = LoggerFactory.getLogger(LocalSession.class);
     private static final Duration SUBACK_DEADLINE = Duration.ofSeconds(30);
     private static final Duration SILENCE = Duration.ofSeconds(1);
+    private static final Duration SHARE_PROBE_INTERVAL = Duration.ofMinutes(5);
+    private static final int MAX_GROUP_OVERLAP_SECONDS = 30;
 
     private final LocalSubscription subscription;
     private final LocalSessionNotes notes;
     private final EventLoop loop;
     private final IngressAdapter messages;
     private final SupervisedSession session;
+    private final Network network;
+    private final SessionChecks checks;
+    private final TakeoverDetector takeovers;
+    private int disconnects;
+    private boolean shareGroupVerified;
 
     private boolean started;
     private Presence presence = Presence.STAYING;
     /** The broker has nothing left: from now on it is connected to only to have it forget the session. */
     private boolean emptied;
 
-    private @Nullable MqttConnection current;
-    /** Whether the broker can say for which subscription a message comes. */
-    private boolean identifiers;
+    private @Nullable SubscribingConnection current;
+    private Connack connack = Connack.UNLIMITED;
     /** Changes with the connection and with what is wanted of it: answers to what was asked before are not heard. */
     private int round;
 
@@ -74,22 +88,25 @@ final class LocalSession implements SessionListener {
             LocalSessionNotes notes,
             SessionRuntime runtime,
             ReceiveBudget handOver,
-            IngressAdapter messages) {
+            IngressAdapter messages,
+            MessageListener consumer) {
+        network = runtime.network();
+        checks = new SessionChecks(subscription, messages.monitor());
+        takeovers = new TakeoverDetector(subscription.clientId());
         this.subscription = subscription;
         this.notes = notes;
         this.messages = messages;
         loop = runtime.loop();
-        session = new SupervisedSession(
+        session = SupervisedSession.subscribing(
                 new ConnectionLog(subscription.bridge(), loop::nanoTime),
                 loop,
                 runtime.network().lane(),
-                () -> SessionSettings.ofReceiver(
-                        subscription.source(),
-                        subscription.clientId(),
+                () -> subscription.sessionSettings(
                         emptied ? Duration.ZERO : subscription.source().sessionExpiry()),
                 handOver,
                 subscription.source().isLocal() ? BackOff.ofLocalBroker() : new BackOff(),
-                this);
+                this,
+                consumer);
     }
 
     IngressState state() {
@@ -110,11 +127,11 @@ final class LocalSession implements SessionListener {
 
     /** The present connection; null for none. */
     @Nullable
-    MqttConnection current() {
+    SubscribingConnection current() {
         return current;
     }
 
-    private void setCurrent(@Nullable MqttConnection connection) {
+    private void setCurrent(@Nullable SubscribingConnection connection) {
         current = connection;
         round++;
     }
@@ -151,7 +168,7 @@ final class LocalSession implements SessionListener {
     }
 
     /** The broker has taken an acknowledgement. */
-    void proved(MqttConnection connection) {
+    void proved(SubscribingConnection connection) {
         if (connection == current) {
             session.proved();
         }
@@ -184,32 +201,42 @@ final class LocalSession implements SessionListener {
     }
 
     @Override
-    public void connected(MqttConnection connection, Connack connack) {
+    public void connected(SubscribingConnection connection, Connack connack) {
         if (emptied) {
             session.stop();
             notes.ended(subscription.clientId());
             presence = Presence.LEFT;
             tell(false, false, null);
-            log.info("{}: left {}, which holds nothing more for it", subscription.bridge(), called());
+            log.info("{}: drained and ended the session at {}", subscription.bridge(), called());
             return;
         }
-        identifiers = connack.subscriptionIdentifiers();
+        this.connack = connack;
+        takeovers.connected(loop.nanoTime());
+        checks.connected(connack, notes.exists(subscription));
         boolean subscribed = presence == Presence.STAYING
                 && connack.sessionPresent()
-                && subscription.askingAgainReplays()
+                && subscription.askingAgainReplays(connack.features().version())
+                && !lacksSharedSubscriptions()
                 && notes.holds(subscription);
-        tell(true, subscribed, null);
+        tell(true, false, null);
         if (subscribed) {
             setCurrent(connection);
+            granted(connection, List.of());
         } else {
             beginWith(connection);
         }
     }
 
     /** Subscribes or unsubscribes, whichever is wanted now. */
-    private void beginWith(MqttConnection connection) {
+    private void beginWith(SubscribingConnection connection) {
         setCurrent(connection);
-        if (presence == Presence.STAYING) {
+        if (presence == Presence.STAYING && lacksSharedSubscriptions()) {
+            // Some brokers would grant the filter and deliver nothing. Any earlier subscription stays in place.
+            String problem = called()
+                    + " does not support shared subscriptions; set cluster.enabled = false or use a broker that does";
+            log.error("{}: {}", subscription.bridge(), problem);
+            tell(true, false, problem);
+        } else if (presence == Presence.STAYING) {
             subscribe(connection, BackOff.ofSubscription());
         } else {
             notes.leaving(subscription);
@@ -219,58 +246,154 @@ final class LocalSession implements SessionListener {
 
     @Override
     public void disconnected(RemoteException reason) {
+        disconnects++;
+        takeovers.disconnected(reason, false, loop.nanoTime());
+        checkForTakeover();
         setCurrent(null);
-        tell(false, false, emptied ? null : String.valueOf(reason.getMessage()));
+        tell(
+                false,
+                false,
+                emptied
+                        ? null
+                        : Objects.requireNonNullElse(
+                                takeovers.conflict(loop.nanoTime()), String.valueOf(reason.getMessage())));
     }
 
-    @Override
-    public void arrived(MqttConnection connection, List<InboundPublish> publishes) {
-        messages.arrived(connection, publishes);
+    int disconnects() {
+        return disconnects;
     }
 
-    private void subscribe(MqttConnection connection, BackOff backOff) {
+    void checkForTakeover() {
+        checks.clientIdConflict(takeovers.conflict(loop.nanoTime()));
+    }
+
+    private boolean isV5() {
+        return connack.features().version() == ProtocolVersion.V5;
+    }
+
+    private boolean lacksSharedSubscriptions() {
+        return subscription.shareGroup() != null
+                && isV5()
+                && !connack.features().sharedSubscriptions();
+    }
+
+    private void subscribe(SubscribingConnection connection, BackOff backOff) {
         List<String> earlier = notes.begin(subscription);
-        Future<?> deadline = later(
-                SUBACK_DEADLINE,
-                () -> session.renew(new RemoteException(
-                        Reason.TIMEOUT,
-                        called() + " did not answer the subscription within " + SUBACK_DEADLINE.toSeconds() + " s")));
-        boolean numbered = subscription.areCopiesNumbered();
-        if (numbered && !identifiers) {
+        BrokerSettings source = subscription.source();
+        boolean numbered =
+                subscription.areCopiesNumbered() && connack.features().subscriptionIdentifiers();
+        if (subscription.areCopiesNumbered() && !numbered) {
             log.warn(
-                    "{}: {} has no subscription identifiers: what several of {} match may come more than once",
+                    "{}: {} does not support subscription identifiers; messages that match several of {} may be duplicated",
                     subscription.bridge(),
                     called(),
-                    subscription.subscribedFilters());
+                    Printable.of(subscription.subscribedFilters().toString()));
         }
-        Set<TopicFilter> open = new HashSet<>(subscription.filters());
-        for (TopicFilter filter : List.copyOf(open)) {
-            connection.subscribe(
-                    subscription.onWire(filter),
-                    numbered && identifiers ? Copies.identifier(filter) : 0,
-                    subscription.source().subscribeQos(),
-                    subscription.source().retainHandling(),
-                    answer(refusal -> {
-                        open.remove(filter);
-                        if (refusal != null) {
-                            String problem = called() + " refuses " + filter.value() + ": " + refusal.getMessage();
-                            askAgain(problem, backOff.next(), () -> subscribe(connection, backOff));
-                        } else if (open.isEmpty()) {
-                            deadline.cancel(false);
-                            granted(connection, earlier);
-                        }
-                    }));
+        if (!isV5() && source.retainHandling() == 2) {
+            messages.skipRetainedOn(connection);
         }
+        List<TopicFilter> filters = subscription.filters();
+        List<Qos> grants = new ArrayList<>();
+        Duration delay = Duration.ZERO;
+        for (TopicFilter filter : filters) {
+            Consumer<Suback> result = answer(suback -> {
+                RemoteException refusal = suback.refusal();
+                if (refusal != null) {
+                    String problem =
+                            called() + " refuses " + Printable.of(filter.value()) + ": " + refusal.getMessage();
+                    askAgain(problem, backOff.next(), () -> subscribe(connection, backOff));
+                    return;
+                }
+                grants.add(suback.grantedQos());
+                if (grants.size() == filters.size()) {
+                    checks.subscribed(Collections.min(grants));
+                    granted(connection, earlier);
+                }
+            });
+            later(
+                    delay,
+                    () -> connection.subscribe(
+                            subscription.onWire(filter),
+                            numbered ? Copies.identifier(filter) : 0,
+                            source.subscribeQos(),
+                            source.retainHandling(),
+                            result));
+            delay = source.profile() == null
+                    ? delay
+                    : delay.plus(source.profile().subscribeInterval());
+        }
+        later(delay, () -> awaitSubacks(connection, () -> grants.size() == filters.size()));
     }
 
-    private void granted(MqttConnection connection, List<String> earlier) {
+    /** A resumed session sends its backlog ahead of the SUBACK, which can take long on a slow link. */
+    private void awaitSubacks(SubscribingConnection connection, BooleanSupplier complete) {
+        later(SUBACK_DEADLINE, () -> {
+            if (complete.getAsBoolean()) {
+                return;
+            }
+            if (connection.isReceiving()) {
+                awaitSubacks(connection, complete);
+            } else {
+                session.renew(new RemoteException(
+                        Reason.TIMEOUT,
+                        "timeout: no SUBACK from " + called() + " within " + SUBACK_DEADLINE.toSeconds() + " s"));
+            }
+        });
+    }
+
+    private void granted(SubscribingConnection connection, List<String> earlier) {
         log.atLevel(state.problem() == null ? Level.DEBUG : Level.INFO)
                 .log(
                         "{}: subscribed to {}",
                         subscription.bridge(),
-                        String.join(", ", subscription.subscribedFilters()));
-        tell(true, true, null);
-        takeOut(connection, earlier);
+                        Printable.of(String.join(", ", subscription.subscribedFilters())));
+        messages.dropWatch().subscribe(connection, connack.sessionPresent());
+        String group = subscription.shareGroup();
+        if (group != null && !isV5()) {
+            verifyShareGroup(connection, group, earlier, messages.arrivals());
+        } else {
+            tell(true, true, null);
+            retire(connection, earlier, MAX_GROUP_OVERLAP_SECONDS);
+        }
+    }
+
+    /** Earlier filters stay subscribed until a message has proved that the share group works. */
+    private void verifyShareGroup(
+            SubscribingConnection connection, String group, List<String> earlier, long arrivalsBefore) {
+        Consumer<Boolean> result = answer(delivered -> {
+            boolean verified = delivered || (earlier.isEmpty() && messages.arrivals() > arrivalsBefore);
+            checks.shareGroupVerified(verified);
+            shareGroupVerified = verified;
+            tell(true, true, null);
+            if (verified) {
+                retire(connection, earlier, MAX_GROUP_OVERLAP_SECONDS);
+            } else {
+                later(SHARE_PROBE_INTERVAL, () -> verifyShareGroup(connection, group, earlier, arrivalsBefore));
+            }
+        });
+        if (shareGroupVerified) {
+            result.accept(true);
+        } else {
+            var unused = SharedSubscriptionProbe.run(network, subscription.source(), subscription.clientId(), group)
+                    .thenAccept(result);
+        }
+    }
+
+    /** Some brokers queue per share group and discard that queue with its last member, so a remote's old group is drained first. */
+    private void retire(SubscribingConnection connection, List<String> earlier, int secondsLeft) {
+        if (secondsLeft == 0
+                || subscription.source().isLocal()
+                || earlier.stream().noneMatch(filter -> filter.startsWith("$share/"))) {
+            takeOut(connection, earlier);
+            return;
+        }
+        long before = messages.arrivals();
+        later(
+                SILENCE,
+                () -> retire(
+                        connection,
+                        earlier,
+                        messages.arrivals() == before && messages.areSettled() ? 0 : secondsLeft - 1));
     }
 
     private String called() {
@@ -279,7 +402,7 @@ final class LocalSession implements SessionListener {
 
     private void askAgain(String problem, Duration delay, Runnable question) {
         log.atLevel(problem.equals(state.problem()) ? Level.DEBUG : Level.WARN)
-                .log("{}: {}; next attempt in {} s", subscription.bridge(), problem, delay.toSeconds());
+                .log("{}: {}; retrying in {} s", subscription.bridge(), problem, delay.toSeconds());
         tell(true, false, problem);
         round++;
         later(delay, question);
@@ -289,31 +412,34 @@ final class LocalSession implements SessionListener {
      * Unsubscribes filters of an earlier configuration; not before the new one is granted, or messages that match both would be
      * missed. What the broker has not confirmed stays noted, and is tried again on the next connection.
      */
-    private void takeOut(MqttConnection connection, List<String> earlier) {
+    private void takeOut(SubscribingConnection connection, List<String> earlier) {
         if (earlier.isEmpty()) {
             notes.settled(subscription);
             return;
         }
-        connection.unsubscribe(earlier, answer(refusal -> {
+        connection.unsubscribe(earlier, this.<@Nullable RemoteException>answer(refusal -> {
             if (refusal == null) {
                 notes.settled(subscription);
             } else {
                 log.warn(
-                        "{}: {} does not unsubscribe {}: {}",
+                        "{}: {} refused to unsubscribe {}: {}",
                         subscription.bridge(),
                         called(),
-                        String.join(", ", earlier),
+                        Printable.of(String.join(", ", earlier)),
                         refusal.getMessage());
             }
         }));
     }
 
-    private void unsubscribe(MqttConnection connection, boolean first) {
+    private void unsubscribe(SubscribingConnection connection, boolean first) {
         long before = messages.arrivals();
         boolean settledBefore = messages.areSettled();
-        connection.unsubscribe(subscription.subscribedFilters(), answer(refusal -> {
+        List<String> filters = Stream.concat(
+                        subscription.subscribedFilters().stream(), notes.earlierFilters(subscription).stream())
+                .toList();
+        connection.unsubscribe(filters, this.<@Nullable RemoteException>answer(refusal -> {
             if (refusal != null) {
-                String problem = called() + " does not unsubscribe: " + refusal.getMessage();
+                String problem = called() + " refused to unsubscribe: " + refusal.getMessage();
                 askAgain(problem, BackOff.STEADY, () -> unsubscribe(connection, true));
                 return;
             }
@@ -336,19 +462,19 @@ final class LocalSession implements SessionListener {
     }
 
     /** Hears an answer on the loop, in the round in which it was asked for. */
-    private Consumer<@Nullable RemoteException> answer(Consumer<@Nullable RemoteException> action) {
+    private <T extends @Nullable Object> Consumer<T> answer(Consumer<T> action) {
         int asked = round;
-        return refusal -> loop.execute(() -> {
+        return result -> loop.execute(() -> {
             if (asked == round) {
-                action.accept(refusal);
+                action.accept(result);
             }
         });
     }
 
     /** Runs a task after a delay, if that is still the same round. */
-    private Future<?> later(Duration delay, Runnable task) {
+    private void later(Duration delay, Runnable task) {
         int asked = round;
-        return loop.schedule(delay, () -> {
+        loop.schedule(delay, () -> {
             if (asked == round) {
                 task.run();
             }

@@ -83,9 +83,25 @@ public final class LocalSessionNotes {
     }
 
     private Optional<String> of(String bridge, String server) {
+        return clientIds(bridge, server).stream().findFirst();
+    }
+
+    /** The sessions of a bridge at a server; more than one only during a {@link SessionHandover}. */
+    synchronized List<String> clientIds(String bridge, String server) {
         return notes.stringPropertyNames().stream()
                 .filter(clientId -> isOf(bridge, clientId) && isAt(server, lines(clientId)))
-                .findFirst();
+                .sorted()
+                .toList();
+    }
+
+    /** Whether the broker should have this session. */
+    synchronized boolean exists(LocalSubscription subscription) {
+        return isAt(subscription.source().server(), lines(subscription.clientId()));
+    }
+
+    /** Filters of an earlier configuration to which the session may still be subscribed. */
+    synchronized List<String> earlierFilters(LocalSubscription subscription) {
+        return besides(subscription).stream().map(LocalSessionNotes::filter).toList();
     }
 
     /** This client id for a bridge, or one that begins so where another bridge has it. */
@@ -154,10 +170,16 @@ public final class LocalSessionNotes {
         }
     }
 
-    /** Client ids of sessions at this server that are none of these. */
+    /** Client ids of sessions at this server that belong to none of the bridges of these. */
     public synchronized List<String> others(Collection<String> clientIds, String server) {
+        List<String> bridges = clientIds.stream()
+                .map(this::lines)
+                .filter(lines -> lines.size() > BRIDGE && isAt(server, lines))
+                .map(lines -> lines.get(BRIDGE))
+                .toList();
         return notes.stringPropertyNames().stream()
                 .filter(clientId -> !clientIds.contains(clientId))
+                .filter(clientId -> bridges.stream().noneMatch(bridge -> isOf(bridge, clientId)))
                 .filter(clientId -> isAt(server, lines(clientId)))
                 .sorted()
                 .toList();

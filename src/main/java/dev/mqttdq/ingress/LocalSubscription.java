@@ -4,7 +4,10 @@ import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.ClientIdHash;
+import dev.mqttdq.mqtt.SessionSettings;
+import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,13 +17,20 @@ import org.jspecify.annotations.Nullable;
  * @param wanted what the bridge takes
  * @param clientId the session's name at the broker: one that each instance has for itself
  * @param shareGroup the group of instances that share the messages (MQTT 5.0 section 4.8.2); null where this one is alone
+ * @param targetClientId differs from {@code clientId} until a {@link SessionHandover} has finished
  */
 public record LocalSubscription(
         String bridge,
         BrokerSettings source,
         Selection wanted,
         String clientId,
-        @Nullable String shareGroup) {
+        @Nullable String shareGroup,
+        String targetClientId) {
+
+    public LocalSubscription(
+            String bridge, BrokerSettings source, Selection wanted, String clientId, @Nullable String shareGroup) {
+        this(bridge, source, wanted, clientId, shareGroup, clientId);
+    }
 
     /**
      * An instance, alone or one of several of which each has a session of its own.
@@ -56,7 +66,38 @@ public record LocalSubscription(
                 prefix(source) + bridge + (instance.shareGroup() == null ? "" : "-" + ClientIdHash.of(instance.node()));
         String clientId =
                 sessions.claim(bridge, formerly, source.server()).orElseGet(() -> sessions.free(name, bridge));
-        return new LocalSubscription(bridge, source, wanted, clientId, instance.shareGroup());
+        String target = sessions.clientIds(bridge, source.server()).stream()
+                .filter(known -> hasCurrentPrefix(known, bridge, source))
+                .findFirst()
+                .orElseGet(() -> sessions.free(name, bridge));
+        return new LocalSubscription(
+                bridge, source, wanted, clientId, siteGroup(instance.shareGroup(), source, wanted), target);
+    }
+
+    /** After a rename, only the start of the ID can be compared. Otherwise a shortened prefix is recognized too. */
+    private static boolean hasCurrentPrefix(String clientId, String bridge, BrokerSettings source) {
+        String suffix = prefix(source).substring(source.clientidPrefix().length()) + bridge;
+        return clientId.startsWith(prefix(source) + bridge)
+                || (clientId.startsWith(source.clientidPrefix())
+                        && !clientId.matches(".*" + Pattern.quote(suffix) + "(-[0-9a-f]{8})?(-\\d+)?"));
+    }
+
+    /** Each site needs every message of a remote source, so only the instances of one site may share a group. */
+    private static @Nullable String siteGroup(@Nullable String group, BrokerSettings source, Selection wanted) {
+        String site = source.hasDefaultClientIdPrefix() ? wanted.site() : source.clientidPrefix();
+        return group == null || source.isLocal() || site == null ? group : group + "." + ClientIdHash.of(site);
+    }
+
+    LocalSubscription withClientId(String other) {
+        return new LocalSubscription(bridge, source, wanted, other, shareGroup);
+    }
+
+    /** Loop prevention relies on user properties, so it rules out the fallback to MQTT 3.1.1. */
+    SessionSettings sessionSettings(Duration expiry) {
+        SessionSettings settings = SessionSettings.ofReceiver(source, clientId, expiry);
+        return wanted.site() == null && wanted.maxHops() == 0
+                ? settings
+                : settings.with(settings.options().withVersionFallback(false));
     }
 
     /** The same, or under the name of a session that has this part in it, where only that is there: it was named otherwise then. */
@@ -96,7 +137,7 @@ public record LocalSubscription(
      * Whether subscribing once more to the same would bring retained messages again. Otherwise it is done at each
      * connection: it costs nothing, and puts right whatever the broker has forgotten.
      */
-    boolean askingAgainReplays() {
-        return source.protoVer() != ProtocolVersion.V5 || source.retainHandling() == 0;
+    boolean askingAgainReplays(ProtocolVersion negotiated) {
+        return negotiated != ProtocolVersion.V5 || source.retainHandling() == 0;
     }
 }

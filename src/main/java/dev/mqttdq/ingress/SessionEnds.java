@@ -4,12 +4,13 @@ import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
-import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.SessionListener;
 import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.mqtt.SessionSettings;
+import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.SupervisedSession;
 import java.time.Duration;
 import java.util.Collection;
@@ -59,9 +60,9 @@ public final class SessionEnds {
 
     /** It is enough to connect once with a clean start and no expiry (MQTT 5.0 section 3.1.2.11.2). */
     private SupervisedSession end(String clientId, BrokerSettings broker) {
-        SessionListener ended = new SessionListener() {
+        SessionListener<SubscribingConnection> ended = new SessionListener<SubscribingConnection>() {
             @Override
-            public void connected(MqttConnection connection, Connack connack) {
+            public void connected(SubscribingConnection connection, Connack connack) {
                 giveUp(clientId);
                 sessions.ended(clientId);
             }
@@ -71,14 +72,15 @@ public final class SessionEnds {
                 // The next attempt is on its way.
             }
         };
-        return new SupervisedSession(
+        return SupervisedSession.subscribing(
                 new ConnectionLog("end of session " + clientId, runtime.loop()::nanoTime),
                 runtime.loop(),
                 runtime.network().lane(),
                 () -> SessionSettings.ofReceiver(broker, clientId, Duration.ZERO),
-                new ReceiveBudget(() -> Long.MAX_VALUE),
+                ReceiveBudget.unlimited(),
                 new BackOff(),
-                ended);
+                ended,
+                MessageListener.NONE);
     }
 
     /** Gives up for now. */

@@ -71,4 +71,9 @@ public final class RepeatedWarning {
         line.accept(times);
         return true;
     }
+
+    /** The suffix of a log line for this many suppressed repetitions; empty for none. */
+    public static String suppressed(long count) {
+        return count == 0 ? "" : " (" + count + " similar messages suppressed)";
+    }
 }

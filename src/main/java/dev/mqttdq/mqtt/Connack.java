@@ -1,7 +1,10 @@
 package dev.mqttdq.mqtt;
 
 import dev.mqttdq.config.Profile;
+import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.Qos;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a broker said when it accepted a connection (MQTT 5.0 section 3.2); valid for that connection only.
@@ -10,7 +13,7 @@ import dev.mqttdq.message.Qos;
  * @param maximumPacketSize largest packet it takes, in bytes
  * @param maximumQos highest QoS it takes
  * @param retainAvailable whether it takes retained messages
- * @param subscriptionIdentifiers whether it can say for which subscription a message comes
+ * @param features the negotiated version and optional features
  */
 public record Connack(
         boolean sessionPresent,
@@ -18,7 +21,21 @@ public record Connack(
         long maximumPacketSize,
         Qos maximumQos,
         boolean retainAvailable,
-        boolean subscriptionIdentifiers) {
+        Features features) {
+
+    /**
+     * Optional features; none is announced before MQTT 5.
+     *
+     * @param sessionExpiry the broker's replacement for the requested session expiry; null if it accepted the request
+     */
+    public record Features(
+            ProtocolVersion version,
+            boolean subscriptionIdentifiers,
+            boolean sharedSubscriptions,
+            @Nullable Duration sessionExpiry) {
+        /** The defaults of MQTT 5. */
+        public static final Features ALL = new Features(ProtocolVersion.V5, true, true, null);
+    }
 
     /**
      * Before MQTT 5 a broker cannot say how many unfinished messages of QoS 2 it takes. Mosquitto takes 20, and answers a 21st as if
@@ -27,7 +44,8 @@ public record Connack(
     public static final int MOST_EXACTLY_ONCE_BEFORE_V5 = 20;
 
     /** No limit but those of MQTT itself, as with every broker of MQTT 3.1 and 3.1.1. */
-    public static final Connack UNLIMITED = new Connack(false, 65_535, 268_435_455L + 5, Qos.EXACTLY_ONCE, true, true);
+    public static final Connack UNLIMITED =
+            new Connack(false, 65_535, 268_435_455L + 5, Qos.EXACTLY_ONCE, true, Features.ALL);
 
     /** The same within what a service takes that does not say so here. */
     public Connack within(Profile.Limits limits) {
@@ -37,6 +55,10 @@ public record Connack(
                 maximumPacketSize,
                 maximumQos.atMost(limits.qos()),
                 retainAvailable && limits.retained(),
-                subscriptionIdentifiers);
+                features);
+    }
+
+    Connack withoutSession() {
+        return new Connack(false, receiveMaximum, maximumPacketSize, maximumQos, retainAvailable, features);
     }
 }

@@ -30,6 +30,7 @@ public final class ConnectionLog {
     /** Why nobody can connect, as it was said last; null while the broker is not away. */
     private @Nullable String said;
 
+    private boolean refusalLogged;
     private long saidAt;
     private long since;
 
@@ -47,12 +48,15 @@ public final class ConnectionLog {
         }
         down.add(connection);
         String why = String.valueOf(reason.getMessage());
-        if (reason.reason() != Reason.CONNECT_FAILED) {
+        // A refusal needs the operator, so an outage just before it does not delay the log line.
+        boolean firstRefusal = reason.reason() == Reason.REASON_CODE && !refusalLogged;
+        if (reason.reason() != Reason.CONNECT_FAILED && reason.reason() != Reason.REASON_CODE) {
             lost = why;
-        } else if (said == null || !why.equals(said) && now - saidAt >= BETWEEN_REASONS) {
+        } else if (said == null || firstRefusal || !why.equals(said) && now - saidAt >= BETWEEN_REASONS) {
+            refusalLogged |= firstRefusal;
             said = why;
             saidAt = now;
-            log.warn("{}: {} is away: {}; tried until it is back", name, broker, why);
+            log.warn("{}: cannot connect to {} ({}); retrying", name, broker, why);
         }
     }
 
@@ -62,13 +66,14 @@ public final class ConnectionLog {
         }
         if (said != null) {
             long seconds = Duration.ofNanos(nanoTime.getAsLong() - since).toSeconds();
-            log.info("{}: {} is back, after {} s", name, broker, seconds);
+            log.info("{}: reconnected to {} after {} s", name, broker, seconds);
         } else {
             String why = lost;
-            blips.warn(more -> log.info(
-                    "{}: connected to {} again; {}; {} more like this since the last line", name, broker, why, more));
+            blips.warn(more ->
+                    log.info("{}: reconnected to {} ({}){}", name, broker, why, RepeatedWarning.suppressed(more)));
         }
         said = null;
+        refusalLogged = false;
         lost = null;
     }
 

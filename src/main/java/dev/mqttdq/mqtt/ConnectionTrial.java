@@ -8,6 +8,8 @@ import dev.mqttdq.config.SslSettings.Verify;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Network.Target;
+import dev.mqttdq.mqtt.transport.Causes;
+import dev.mqttdq.mqtt.transport.ClientTls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * Tries once to reach a broker, one thing after another, for somebody who wants to know what is wrong. Blocks, for at most four
  * times the broker's {@code connect_timeout_s}; used by one thread. Behind a proxy TLS is a part of the login.
  */
-public final class ConnectionTrial implements SessionListener {
+public final class ConnectionTrial implements SessionListener<PublishingConnection> {
 
     private final Network network;
     private final SessionSettings settings;
@@ -47,7 +49,7 @@ public final class ConnectionTrial implements SessionListener {
 
     private @Nullable Target target;
     private @Nullable InetSocketAddress reached;
-    private @Nullable MqttConnection connection;
+    private @Nullable PublishingConnection connection;
 
     /**
      * One thing that has to work.
@@ -209,7 +211,7 @@ public final class ConnectionTrial implements SessionListener {
     }
 
     private String connect() throws Exception {
-        connection = network.lane().connection(settings, new ReceiveBudget(() -> Long.MAX_VALUE), this);
+        connection = network.lane().publisher(settings, this);
         connection.connect();
         Connack connack = accepted.get(limitMillis, TimeUnit.MILLISECONDS);
         return "accepted; takes %d messages at once, QoS up to %d, packets up to %,d bytes, %s retained messages"
@@ -221,7 +223,7 @@ public final class ConnectionTrial implements SessionListener {
     }
 
     @Override
-    public void connected(MqttConnection connection, Connack connack) {
+    public void connected(PublishingConnection connection, Connack connack) {
         accepted.complete(connack);
     }
 

@@ -4,13 +4,14 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A PUBLISH from the broker. QoS 1 and 2 want {@link MqttConnection#acknowledge} with {@link #packetId}.
+ * A PUBLISH from the broker. QoS 1 and 2 want {@link SubscribingConnection#acknowledge} with {@link #packetId}.
  *
  * @param packetId means something on its own connection only; 0 at QoS 0
  * @param subscriptions the identifiers of the subscriptions that it comes for, where they have any
- * @param passedOver the length of a packet that was too long, of which payload and properties are missing; 0 for any other
+ * @param skipped why payload and properties were not decoded; null for a complete message
  */
 public record InboundPublish(
         int packetId,
@@ -20,7 +21,17 @@ public record InboundPublish(
         boolean retain,
         MessageProperties properties,
         List<Integer> subscriptions,
-        long passedOver) {
+        @Nullable Skipped skipped) {
+
+    /** Why a message cannot be accepted. */
+    public enum Defect {
+        TOO_LARGE,
+        INVALID_TOPIC,
+        MALFORMED_PROPERTIES
+    }
+
+    /** A packet of which only the topic and packet ID were read, so that it can be acknowledged. */
+    public record Skipped(Defect defect, long packetBytes) {}
 
     /** @param arrivedAtMillis by the wall clock, in milliseconds since the epoch */
     public BridgeMessage message(long arrivedAtMillis) {

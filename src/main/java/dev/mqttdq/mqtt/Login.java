@@ -10,10 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /** Who to log in as at a broker; without a user nothing is sent. */
-record Login(String username, Secret password) {
+public record Login(String username, Secret password) {
 
     /** As configured, or as it stands in the files now; may wait for the disk. */
-    static Login of(BrokerSettings broker) throws IOException {
+    public static Login of(BrokerSettings broker) throws IOException {
         AccessSettings access = broker.access();
         return new Login(
                 access.usernameFile() == null ? broker.username() : read(access.usernameFile()),

@@ -6,6 +6,7 @@ import dev.mqttdq.config.ProxyAddress;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.loop.LoopGroup;
+import dev.mqttdq.mqtt.transport.ClientTls;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -102,11 +103,20 @@ public final class Network implements AutoCloseable {
             return new dev.mqttdq.loop.EventLoop(thread, "queue", queue, role, nanoTime);
         }
 
-        /** A connection that is not begun yet. */
-        MqttConnection connection(SessionSettings settings, ReceiveBudget handOver, SessionListener listener) {
+        /** Creates an unconnected, dedicated connection. */
+        BrokerConnection dedicated(
+                SessionSettings settings,
+                ReceiveBudget budget,
+                SessionListener<? super BrokerConnection> listener,
+                MessageListener messages) {
+            return new BrokerConnection(settings, Network.this, thread, budget, listener, messages);
+        }
+
+        /** Creates an unconnected connection for publishing, shared if the broker's settings ask for that. */
+        PublishingConnection publisher(SessionSettings settings, SessionListener<PublishingConnection> listener) {
             int connections = settings.broker().connections();
             // A will belongs to one client.
-            if (connections > 0 && !settings.receiving() && settings.will() == null) {
+            if (connections > 0 && settings.will() == null) {
                 // The ids of a bridge differ in the number at their end, so that each has another place.
                 int place = Math.floorMod(settings.clientId().hashCode(), connections);
                 return shared.computeIfAbsent(
@@ -114,7 +124,7 @@ public final class Network implements AutoCloseable {
                                 key -> new SharedConnection(Network.this, threads.next()))
                         .seat(settings, thread, listener);
             }
-            return new BrokerConnection(settings, Network.this, thread, handOver, listener);
+            return dedicated(settings, ReceiveBudget.unlimited(), listener, MessageListener.NONE);
         }
     }
 

@@ -33,7 +33,7 @@ public final class Packets {
     private Packets() {}
 
     /** Topic Alias Maximum is not sent, so it is 0 and the broker uses no aliases (MQTT 5.0 section 3.1.2.11.5). */
-    static MqttMessage connect(SessionSettings settings, Login login) {
+    static MqttMessage connect(SessionSettings settings, ProtocolVersion version, Login login) {
         MqttProperties properties = new MqttProperties();
         if (!settings.sessionExpiry().isZero()) {
             long seconds = settings.sessionExpiry().toSeconds();
@@ -44,16 +44,18 @@ public final class Packets {
             // No Maximum Packet Size: the broker would have to discard larger messages silently (MQTT-3.1.2-25).
         }
         MqttMessageBuilders.ConnectBuilder connect = MqttMessageBuilders.connect()
-                .protocolVersion(version(settings.version()))
+                .protocolVersion(version(version))
                 .clientId(settings.clientId())
                 .cleanSession(settings.sessionExpiry().isZero())
                 .keepAlive((int) settings.keepalive().toSeconds())
                 .properties(properties);
         if (!login.username().isEmpty()) {
             connect.username(login.username());
-            if (!login.password().isEmpty()) {
-                connect.password(login.password().value().getBytes(StandardCharsets.UTF_8));
-            }
+        }
+        // Only MQTT 5 allows a password without a user name.
+        if (!login.password().isEmpty()
+                && (version == ProtocolVersion.V5 || !login.username().isEmpty())) {
+            connect.password(login.password().value().getBytes(StandardCharsets.UTF_8));
         }
         Will will = settings.will();
         if (will != null) {
@@ -131,7 +133,12 @@ public final class Packets {
                         packetId, (byte) ReasonCodes.FIRST_ERROR, MqttProperties.NO_PROPERTIES));
     }
 
-    static Connack connack(MqttConnAckMessage message) {
+    static Connack connack(MqttConnAckMessage message, ProtocolVersion version) {
+        boolean v5 = version == ProtocolVersion.V5;
+        Duration expiry = message.variableHeader().properties().getProperty(MqttProperties.SESSION_EXPIRY_INTERVAL)
+                        instanceof IntegerProperty seconds
+                ? Duration.ofSeconds(Integer.toUnsignedLong(seconds.value()))
+                : null;
         Connack unlimited = Connack.UNLIMITED;
         return new Connack(
                 message.variableHeader().isSessionPresent(),
@@ -140,7 +147,11 @@ public final class Packets {
                         number(message, MqttProperties.MAXIMUM_PACKET_SIZE, (int) unlimited.maximumPacketSize())),
                 Qos.of(number(message, MqttProperties.MAXIMUM_QOS, Qos.EXACTLY_ONCE.value())),
                 number(message, MqttProperties.RETAIN_AVAILABLE, 1) == 1,
-                number(message, MqttProperties.SUBSCRIPTION_IDENTIFIER_AVAILABLE, 1) == 1);
+                new Connack.Features(
+                        version,
+                        v5 && number(message, MqttProperties.SUBSCRIPTION_IDENTIFIER_AVAILABLE, 1) == 1,
+                        v5 && number(message, MqttProperties.SHARED_SUBSCRIPTION_AVAILABLE, 1) == 1,
+                        expiry));
     }
 
     /** The keep alive that holds: the broker's, where it wants another one than the client. */
@@ -168,7 +179,7 @@ public final class Packets {
                 message.variableHeader().properties().getProperties(MqttProperties.SUBSCRIPTION_IDENTIFIER).stream()
                         .map(identifier -> (Integer) identifier.value())
                         .toList(),
-                0);
+                null);
     }
 
     static int packetId(MqttMessage message) {

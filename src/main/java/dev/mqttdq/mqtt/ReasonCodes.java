@@ -4,9 +4,11 @@ import java.util.Map;
 import java.util.Set;
 
 /** Reason codes of MQTT 5.0 (section 2.4) and return codes of MQTT 3.1.1 (section 3.2.2.3) in words. */
-final class ReasonCodes {
+public final class ReasonCodes {
 
     static final int FIRST_ERROR = 0x80;
+    static final int SESSION_TAKEN_OVER = 0x8e;
+    static final int PACKET_ID_IN_USE = 0x91;
 
     private static final Map<Integer, String> V5 = Map.ofEntries(
             Map.entry(0x80, "unspecified error"),
@@ -54,7 +56,7 @@ final class ReasonCodes {
 
     /** Of DISCONNECT: what a broker says when it would have ended the connection whatever had been sent. */
     private static final Set<Integer> OF_THE_BROKER =
-            Set.of(0x88, 0x89, 0x8b, 0x8d, 0x8e, 0x98, 0x9c, 0x9d, 0x9f, 0xa0);
+            Set.of(0x88, 0x89, 0x8b, 0x8d, 0x8e, 0x96, 0x97, 0x98, 0x9c, 0x9d, 0x9f, 0xa0);
 
     private ReasonCodes() {}
 
@@ -64,12 +66,17 @@ final class ReasonCodes {
     }
 
     /** As in {@code 135 (not authorized)}. */
-    static String describe(int code) {
+    public static String describe(int code) {
         return code + " (" + V5.getOrDefault(code, "unknown reason code") + ")";
     }
 
     /** As in {@code 5 (not authorized)}; for the return codes of a CONNACK before MQTT 5. */
-    static String describeLegacy(int code) {
+    public static String describeLegacy(int code) {
         return code + " (" + V3.getOrDefault(code, "unknown return code") + ")";
+    }
+
+    /** Whether a CONNACK code of any MQTT version refuses the protocol version. */
+    static boolean isUnsupportedVersion(int code) {
+        return code == 1 || code == 0x84;
     }
 }

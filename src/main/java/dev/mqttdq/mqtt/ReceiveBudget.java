@@ -62,4 +62,9 @@ public final class ReceiveBudget {
     void tell(Runnable reader) {
         this.reader = reader;
     }
+
+    /** For connections that hold no messages. */
+    public static ReceiveBudget unlimited() {
+        return new ReceiveBudget(() -> Long.MAX_VALUE);
+    }
 }

@@ -1,6 +1,12 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.message.Labelled;
+import dev.mqttdq.mqtt.transport.Causes;
+import io.netty.handler.proxy.ProxyConnectException;
+import java.io.EOFException;
+import java.net.SocketException;
+import org.jspecify.annotations.Nullable;
 
 /** Why a broker did not take a connection or a message. */
 public class RemoteException extends RuntimeException {
@@ -21,55 +27,106 @@ public class RemoteException extends RuntimeException {
         OTHER
     }
 
-    private final Reason reason;
-    private final int code;
-    private final boolean hangUp;
-    private final boolean others;
-
-    public RemoteException(Reason reason, String message) {
-        this(reason, 0, message, false, false);
+    private enum Kind {
+        OTHER,
+        CLOSED,
+        RESET,
+        KEEP_ALIVE,
+        OTHER_PUBLISHER
     }
 
-    private RemoteException(Reason reason, int code, String message, boolean hangUp, boolean others) {
+    private final Reason reason;
+    private final int code;
+    private final Kind kind;
+
+    public RemoteException(Reason reason, String message) {
+        this(reason, 0, message, Kind.OTHER);
+    }
+
+    private RemoteException(Reason reason, int code, String message, Kind kind) {
         super(message);
         this.reason = reason;
         this.code = code;
-        this.hangUp = hangUp;
-        this.others = others;
+        this.kind = kind;
     }
 
-    /** The broker itself ended the connection, which may be all it says to a message that it does not want. */
-    static RemoteException hangUp(String message) {
-        return new RemoteException(Reason.CONNECTION_LOST, 0, message, true, false);
+    /** The failure that a response's reason code stands for; null for success. */
+    public static @Nullable RemoteException ofReasonCode(int code) {
+        return code < ReasonCodes.FIRST_ERROR
+                ? null
+                : new RemoteException(
+                        Reason.REASON_CODE, code, "refused with " + ReasonCodes.describe(code), Kind.OTHER);
     }
 
-    /** The broker answered a packet with this reason code. */
-    static RemoteException refused(int code) {
+    /** The broker sent DISCONNECT. */
+    public static RemoteException disconnected(int code) {
         return new RemoteException(
-                Reason.REASON_CODE, code, "refused with " + ReasonCodes.describe(code), false, false);
+                Reason.CONNECTION_LOST,
+                code,
+                "disconnected by the broker with " + ReasonCodes.describe(code),
+                ReasonCodes.mayMeanAMessage(code) ? Kind.CLOSED : Kind.OTHER);
+    }
+
+    static RemoteException connectionLost(Throwable cause) {
+        // FIN and RST; a broken link is an IOException of another kind.
+        Kind kind = cause instanceof EOFException
+                ? Kind.CLOSED
+                : cause instanceof SocketException ? Kind.RESET : Kind.OTHER;
+        return new RemoteException(Reason.CONNECTION_LOST, 0, "connection lost: " + Causes.deepest(cause), kind);
+    }
+
+    static RemoteException keepAliveTimeout() {
+        return new RemoteException(
+                Reason.CONNECTION_LOST,
+                0,
+                "connection lost: keep-alive timeout, no response to PINGREQ",
+                Kind.KEEP_ALIVE);
+    }
+
+    /** The cause is not attached, because it may reveal a host name that comes from an environment variable. */
+    static RemoteException connectFailed(BrokerSettings broker, Throwable cause) {
+        String proxy = cause instanceof ProxyConnectException ? "the proxy refused the tunnel: " : "";
+        return new RemoteException(
+                Reason.CONNECT_FAILED,
+                "connection failed: " + proxy + broker.broker().hideIn(Causes.deepest(cause)));
     }
 
     public Reason reason() {
         return reason;
     }
 
-    /** The reason code that a packet was refused with (MQTT 5.0 section 2.4); 0 for none. */
+    /** The reason code of the response or DISCONNECT; 0 for none. */
     public int code() {
         return code;
     }
 
-    /** The same for somebody whose messages cannot have been why. */
+    /** This failure as reported to a user of a shared connection whose message was not the only one in flight. */
     RemoteException ofOthers() {
-        return new RemoteException(reason, code, String.valueOf(getMessage()), false, true);
+        return new RemoteException(reason, code, String.valueOf(getMessage()), Kind.OTHER_PUBLISHER);
     }
 
-    /** Whether none of the messages of who is told may be the reason. */
+    /** Whether another user of a shared connection may have caused it. */
     public boolean isOfOthers() {
-        return others;
+        return kind == Kind.OTHER_PUBLISHER;
     }
 
-    /** Whether the broker ended the connection, and not for a reason of its own. */
+    /** Whether the peer closed the connection, possibly in reaction to a message. */
     public boolean isHangUp() {
-        return hangUp;
+        return kind == Kind.CLOSED || kind == Kind.RESET;
+    }
+
+    /** Whether the broker disconnected for a stated reason of its own, such as a quota or a shutdown. */
+    public boolean isBrokerFault() {
+        return reason == Reason.CONNECTION_LOST && !ReasonCodes.mayMeanAMessage(code);
+    }
+
+    /** Whether the acknowledgement timeout or the keep-alive expired. */
+    public boolean isTimeout() {
+        return reason == Reason.TIMEOUT || kind == Kind.KEEP_ALIVE;
+    }
+
+    /** Whether the peer closed the connection cleanly and gave no reason. */
+    boolean isUnexplainedClose() {
+        return kind == Kind.CLOSED && code == 0;
     }
 }

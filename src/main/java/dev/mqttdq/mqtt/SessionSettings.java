@@ -1,6 +1,7 @@
 package dev.mqttdq.mqtt;
 
 import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.BrokerSettings.SourceProtocol;
 import dev.mqttdq.config.ProtocolVersion;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,8 @@ public record SessionSettings(
         Duration sessionExpiry,
         int receiveMaximum,
         long maxPacketSize,
-        @Nullable Will will) {
+        @Nullable Will will,
+        ConnectionOptions options) {
 
     public SessionSettings {
         if (broker.address() == null) {
@@ -34,23 +36,37 @@ public record SessionSettings(
     /** Of a client that only publishes, and for which the broker keeps nothing. */
     public static SessionSettings ofPublisher(
             BrokerSettings broker, ProtocolVersion version, String clientId, Duration keepalive) {
-        return new SessionSettings(broker, version, clientId, keepalive, Duration.ZERO, 0, 0, null);
+        return new SessionSettings(
+                broker, version, clientId, keepalive, Duration.ZERO, 0, 0, null, ConnectionOptions.DEFAULT);
     }
 
     /** Of one that messages come in for, as is configured for that broker. */
     public static SessionSettings ofReceiver(BrokerSettings broker, String clientId, Duration sessionExpiry) {
         return new SessionSettings(
-                broker,
-                broker.protoVer(),
-                clientId,
-                broker.keepalive(),
-                sessionExpiry,
-                broker.receiveMaximum(),
-                broker.packetLimit(),
-                null);
+                        broker,
+                        broker.protoVer(),
+                        clientId,
+                        broker.keepalive(),
+                        sessionExpiry,
+                        broker.receiveMaximum(),
+                        broker.packetLimit(),
+                        null,
+                        ConnectionOptions.DEFAULT)
+                .negotiatingVersion();
     }
 
     boolean receiving() {
         return receiveMaximum > 0;
+    }
+
+    /** Allows the fallback to MQTT 3.1.1 if the broker's {@code proto_ver} is {@code auto}. */
+    public SessionSettings negotiatingVersion() {
+        return with(
+                options.withVersionFallback(version == ProtocolVersion.V5 && broker.protocol() == SourceProtocol.AUTO));
+    }
+
+    public SessionSettings with(ConnectionOptions other) {
+        return new SessionSettings(
+                broker, version, clientId, keepalive, sessionExpiry, receiveMaximum, maxPacketSize, will, other);
     }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Belongs to one thread of {@link Network}. Who has a seat hears answers on a thread of its own.
  */
-final class SharedConnection implements SessionListener {
+final class SharedConnection implements SessionListener<PublishingConnection> {
 
     private final Network network;
     private final EventLoop thread;
@@ -34,9 +34,9 @@ final class SharedConnection implements SessionListener {
     /** Whether nothing is to be sent beside the one that is not answered yet. */
     private boolean alone;
 
-    private @Nullable BrokerConnection connection;
+    private volatile @Nullable BrokerConnection connection;
     private @Nullable SessionSettings settings;
-    private @Nullable Connack connack;
+    private volatile @Nullable Connack connack;
 
     SharedConnection(Network network, EventLoop thread) {
         this.network = network;
@@ -44,7 +44,7 @@ final class SharedConnection implements SessionListener {
     }
 
     /** A seat that is not taken yet. */
-    MqttConnection seat(SessionSettings wanted, EventLoop own, SessionListener listener) {
+    PublishingConnection seat(SessionSettings wanted, EventLoop own, SessionListener<PublishingConnection> listener) {
         return new Seat(wanted, own, listener);
     }
 
@@ -61,8 +61,8 @@ final class SharedConnection implements SessionListener {
             seat.listener.connected(seat, connack);
         } else if (connection == null) {
             settings = seat.wanted;
-            connection =
-                    new BrokerConnection(seat.wanted, network, thread, new ReceiveBudget(() -> Long.MAX_VALUE), this);
+            connection = new BrokerConnection(
+                    seat.wanted, network, thread, ReceiveBudget.unlimited(), this, MessageListener.NONE);
             connection.connect();
         }
     }
@@ -122,7 +122,7 @@ final class SharedConnection implements SessionListener {
     }
 
     @Override
-    public void connected(MqttConnection accepted, Connack limits) {
+    public void connected(PublishingConnection accepted, Connack limits) {
         if (accepted == connection) {
             connack = limits;
             List.copyOf(seats).forEach(seat -> seat.listener.connected(seat, limits));
@@ -148,13 +148,13 @@ final class SharedConnection implements SessionListener {
     }
 
     /** One publisher's part; over when the connection is. */
-    private final class Seat implements MqttConnection {
+    private final class Seat implements PublishingConnection {
 
         private final SessionSettings wanted;
         private final EventLoop own;
-        private final SessionListener listener;
+        private final SessionListener<PublishingConnection> listener;
 
-        Seat(SessionSettings wanted, EventLoop own, SessionListener listener) {
+        Seat(SessionSettings wanted, EventLoop own, SessionListener<PublishingConnection> listener) {
             this.wanted = wanted;
             this.own = own;
             this.listener = listener;
@@ -173,6 +173,12 @@ final class SharedConnection implements SessionListener {
         @Override
         public void publishAlone(OutboundPublish publish, Consumer<@Nullable RemoteException> answer) {
             add(new Publish(this, publish, true, answer));
+        }
+
+        @Override
+        public boolean isTransferring() {
+            BrokerConnection current = connection;
+            return current != null && connack != null && current.isTransferring();
         }
 
         private void add(Publish publish) {
@@ -196,7 +202,9 @@ final class SharedConnection implements SessionListener {
                 boolean failed = connack != null && seats.contains(this);
                 leave(this);
                 if (failed) {
-                    end(new RemoteException(Reason.CONNECTION_LOST, "connection lost: another bridge got no answer"));
+                    end(new RemoteException(
+                            Reason.CONNECTION_LOST,
+                            "connection lost: acknowledgement timeout of another bridge on the shared connection"));
                 }
             });
         }

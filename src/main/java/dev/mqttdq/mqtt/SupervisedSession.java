@@ -5,8 +5,8 @@ import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.mqtt.Network.Lane;
 import dev.mqttdq.mqtt.RemoteException.Reason;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Future;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,38 +46,62 @@ public final class SupervisedSession {
 
     private final ConnectionLog changes;
     private final EventLoop loop;
-    private final Lane lane;
+
     private final Supplier<SessionSettings> settings;
-    private final ReceiveBudget handOver;
+
     private final BackOff backOff;
-    private final SessionListener listener;
+    private final Role<?> role;
 
     private State state = State.STOPPED;
-    private @Nullable Attempt attempt;
+    private @Nullable Attempt<?> attempt;
     private @Nullable Future<?> timer;
     private long connectedSince;
 
-    /**
-     * @param changes where it says that it is connected or not, with others that belong to it
-     * @param lane whose thread serves the connections
-     * @param settings asked before each attempt
-     * @param handOver where what comes in is counted until it is stored
-     */
-    public SupervisedSession(
+    private record Role<C extends MqttConnection>(
+            BiFunction<SessionSettings, SessionListener<C>, C> factory, SessionListener<C> listener) {}
+
+    private SupervisedSession(
+            ConnectionLog changes, EventLoop loop, Supplier<SessionSettings> settings, BackOff backOff, Role<?> role) {
+        this.changes = changes;
+        this.loop = loop;
+        this.settings = settings;
+        this.backOff = backOff;
+        this.role = role;
+    }
+
+    /** A session that only publishes. The settings are read before each attempt. */
+    public static SupervisedSession publishing(
             ConnectionLog changes,
             EventLoop loop,
             Lane lane,
             Supplier<SessionSettings> settings,
-            ReceiveBudget handOver,
             BackOff backOff,
-            SessionListener listener) {
-        this.changes = changes;
-        this.loop = loop;
-        this.lane = lane;
-        this.settings = settings;
-        this.handOver = handOver;
-        this.backOff = backOff;
-        this.listener = listener;
+            SessionListener<PublishingConnection> listener) {
+        return new SupervisedSession(changes, loop, settings, backOff, new Role<>(lane::publisher, listener));
+    }
+
+    /** A session that only receives, within a memory budget. The settings are read before each attempt. */
+    public static SupervisedSession subscribing(
+            ConnectionLog changes,
+            EventLoop loop,
+            Lane lane,
+            Supplier<SessionSettings> settings,
+            ReceiveBudget budget,
+            BackOff backOff,
+            SessionListener<SubscribingConnection> listener,
+            MessageListener messages) {
+        Role<SubscribingConnection> role =
+                new Role<>((current, events) -> lane.dedicated(current, budget, events, messages), listener);
+        return new SupervisedSession(changes, loop, settings, backOff, role);
+    }
+
+    /** Replaces the pending back-off delay; for a listener that knows why the connection closed. */
+    public void reconnectAfter(Duration delay) {
+        loop.assertOnLoop();
+        if (state == State.WAITING) {
+            cancelTimer();
+            timer = loop.schedule(delay, this::connect);
+        }
     }
 
     /** Begins to connect; from now on there is a connection or an attempt at one, or a wait for the next. */
@@ -93,7 +117,7 @@ public final class SupervisedSession {
         loop.assertOnLoop();
         cancelTimer();
         changes.stopped(this);
-        Attempt last = attempt;
+        Attempt<?> last = attempt;
         attempt = null;
         if (last != null) {
             last.connection.disconnect();
@@ -115,8 +139,9 @@ public final class SupervisedSession {
             boolean wasConnected = state == State.CONNECTED;
             stop();
             if (wasConnected) {
-                listener.disconnected(
-                        new RemoteException(Reason.OTHER, "login or certificates are new, and so is the connection"));
+                role.listener()
+                        .disconnected(new RemoteException(
+                                Reason.OTHER, "reconnecting with rotated credentials or certificates"));
             }
             connect();
         }
@@ -131,7 +156,7 @@ public final class SupervisedSession {
     private void connect() {
         state = State.CONNECTING;
         SessionSettings now = settings.get();
-        Attempt next = new Attempt(now);
+        Attempt<?> next = new Attempt<>(now, role);
         attempt = next;
         Duration limit = now.broker().connectTimeout();
         timer = loop.schedule(
@@ -145,7 +170,7 @@ public final class SupervisedSession {
         next.connection.connect();
     }
 
-    private void connected(Attempt which, Connack connack) {
+    private <C extends MqttConnection> void connected(Attempt<C> which, Connack connack) {
         if (attempt != which || state != State.CONNECTING) {
             return;
         }
@@ -154,10 +179,10 @@ public final class SupervisedSession {
         log.debug("{}: connected", which.settings.clientId());
         changes.connected(this, which.settings.broker().broker());
         connectedSince = loop.nanoTime();
-        listener.connected(which.connection, connack);
+        which.listener.connected(which.connection, connack);
     }
 
-    private void end(Attempt which, RemoteException reason) {
+    private void end(Attempt<?> which, RemoteException reason) {
         if (attempt != which) {
             return;
         }
@@ -173,7 +198,7 @@ public final class SupervisedSession {
         log.debug("{}: {}; next attempt in {} ms", which.settings.clientId(), reason.getMessage(), delay.toMillis());
         changes.disconnected(this, which.settings.broker().broker(), reason);
         timer = loop.schedule(delay, this::connect);
-        listener.disconnected(reason);
+        role.listener().disconnected(reason);
     }
 
     private void cancelTimer() {
@@ -184,29 +209,26 @@ public final class SupervisedSession {
     }
 
     /** One attempt: hands what its connection reports over to the loop, where it counts only while it is the present one. */
-    private final class Attempt implements SessionListener {
+    private final class Attempt<C extends MqttConnection> implements SessionListener<C> {
 
         private final SessionSettings settings;
-        private final MqttConnection connection;
+        private final C connection;
+        private final SessionListener<C> listener;
 
-        Attempt(SessionSettings settings) {
+        Attempt(SessionSettings settings, Role<C> role) {
             this.settings = settings;
-            connection = lane.connection(settings, handOver, this);
+            listener = role.listener();
+            connection = role.factory().apply(settings, this);
         }
 
         @Override
-        public void connected(MqttConnection accepted, Connack connack) {
+        public void connected(C accepted, Connack connack) {
             loop.execute(() -> SupervisedSession.this.connected(this, connack));
         }
 
         @Override
         public void disconnected(RemoteException reason) {
             loop.execute(() -> end(this, reason));
-        }
-
-        @Override
-        public void arrived(MqttConnection accepted, List<InboundPublish> publishes) {
-            listener.arrived(accepted, publishes);
         }
     }
 }

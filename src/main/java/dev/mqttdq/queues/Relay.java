@@ -2,8 +2,9 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.config.AccessSettings;
 import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.BrokerSettings.SourceProtocol;
 import dev.mqttdq.config.MessageQueueSettings.TopicForm;
-import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.config.ProfileOverrides;
 import dev.mqttdq.config.SslSettings;
 import dev.mqttdq.config.SslSettings.Verify;
 import dev.mqttdq.loop.BackOff;
@@ -13,12 +14,13 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
 import dev.mqttdq.mqtt.InboundPublish;
-import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.SessionListener;
 import dev.mqttdq.mqtt.SessionSettings;
+import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.SupervisedSession;
 import dev.mqttdq.queues.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.QueueSubscriptions.Capacity;
@@ -42,7 +44,7 @@ import java.util.function.LongSupplier;
  * consumer's window, and little in bytes. When the connection ends it is forgotten, for the other instance has it. Belongs to its
  * loop, which is on the connection's thread.
  */
-final class Relay implements SessionListener {
+final class Relay implements SessionListener<SubscribingConnection>, MessageListener {
 
     private static final long HELD_BYTES = 64L << 10;
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
@@ -60,7 +62,7 @@ final class Relay implements SessionListener {
     /** What a consumer wants. */
     record Wish(QueueTopic topic, Subscriber consumer, Capacity capacity) {}
 
-    private record Waiting(MqttConnection from, int packetId, BridgeMessage message) {}
+    private record Waiting(SubscribingConnection from, int packetId, BridgeMessage message) {}
 
     /**
      * Begins to connect, with a user name that nobody else has there; changes of all connections there go into one log.
@@ -85,9 +87,10 @@ final class Relay implements SessionListener {
                 new SslSettings(tls, Verify.VERIFY_NONE, null, null, null, null, null),
                 AccessSettings.DIRECT,
                 null,
+                ProfileOverrides.NONE,
                 KEEP_ALIVE,
                 0,
-                ProtocolVersion.V5,
+                SourceProtocol.V5,
                 KEEP_ALIVE,
                 "",
                 Duration.ZERO,
@@ -95,10 +98,11 @@ final class Relay implements SessionListener {
                 Math.min(wish.capacity().packetSize(), Connack.UNLIMITED.maximumPacketSize()),
                 Qos.AT_LEAST_ONCE,
                 2,
+                false,
                 null,
                 entrance.certificates());
         SessionSettings settings = SessionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry());
-        session = new SupervisedSession(
+        session = SupervisedSession.subscribing(
                 changes,
                 loop,
                 lane,
@@ -108,6 +112,7 @@ final class Relay implements SessionListener {
                         Duration.ofSeconds(1),
                         BackOff.STEADY,
                         () -> ThreadLocalRandom.current().nextLong()),
+                this,
                 this);
         loop.execute(session::start);
     }
@@ -132,13 +137,14 @@ final class Relay implements SessionListener {
     }
 
     @Override
-    public void connected(MqttConnection connection, Connack connack) {
+    public void connected(SubscribingConnection connection, Connack connack) {
         connection.subscribe(
                 topic.topic(),
                 0,
                 Qos.AT_LEAST_ONCE,
                 2,
-                refusal -> loop.execute(() -> {
+                suback -> loop.execute(() -> {
+                    RemoteException refusal = suback.refusal();
                     if (refusal == null) {
                         session.proved();
                     } else {
@@ -154,7 +160,7 @@ final class Relay implements SessionListener {
     }
 
     @Override
-    public void arrived(MqttConnection connection, List<InboundPublish> publishes) {
+    public void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
         long now = InstantSource.system().millis();
         List<Waiting> arrived = publishes.stream()
                 .map(publish -> new Waiting(connection, publish.packetId(), publish.message(now)))
@@ -190,7 +196,7 @@ final class Relay implements SessionListener {
     }
 
     private Delivery delivery(Waiting next) {
-        MqttConnection from = next.from();
+        SubscribingConnection from = next.from();
         int packetId = next.packetId();
         return new Delivery(packetId, null, TopicForm.ORIGINAL, next.message(), 1, consumed -> {
             if (consumed) {

@@ -44,7 +44,11 @@ public enum DropReason implements Labelled {
     /** Its key could not be computed, and it was not stored. */
     KEY_FAILED,
     /** An operator deleted it, or its message queue. */
-    DELETED;
+    DELETED,
+    /** The source broker delivered it with a topic that matches no configured filter. */
+    UNMATCHED,
+    /** Its properties could not be decoded. */
+    MALFORMED;
 
     private static final List<DropReason> OF_BRIDGES =
             List.copyOf(EnumSet.complementOf(EnumSet.of(LIMIT, MAX_DELIVERIES, KEY_FAILED)));

@@ -212,6 +212,9 @@ public final class BridgeSnapshotBuilder {
                 local,
                 problem,
                 StatusRules.isStalled(Duration.ofMillis(sinceAcknowledgedMillis), buffers),
-                false);
+                false,
+                List.of(),
+                0,
+                0);
     }
 }

@@ -95,7 +95,10 @@ class StatusRulesTest {
                     local,
                     errors.local(),
                     stalled,
-                    !clusterComplete);
+                    !clusterComplete,
+                    List.of(),
+                    0,
+                    0);
         }
     }
 

@@ -86,7 +86,10 @@ class NodeCodecTest {
                         Local.SUBSCRIBED,
                         null,
                         false,
-                        false));
+                        false,
+                        List.of(),
+                        0,
+                        0));
     }
 
     @Test

@@ -33,11 +33,11 @@ class ConfigurationValuesTest {
                         Map.entry("username", ""),
                         Map.entry("password", ""),
                         Map.entry("ssl", Map.of("enable", false, "verify", "verify_none")),
-                        Map.entry("proto_ver", "v5"),
+                        Map.entry("proto_ver", "auto"),
                         Map.entry("keepalive_s", 60L),
                         Map.entry("clientid_prefix", "mqtt-dq-"),
                         Map.entry("session_expiry_s", 86_400L),
-                        Map.entry("receive_maximum", 1024),
+                        Map.entry("receive_maximum", 65_535),
                         Map.entry("subscribe_qos", 2),
                         Map.entry("retain_handling", 2)));
     }

@@ -66,7 +66,9 @@ class EffectiveConfigurationTest {
                         transport = ws, path = "/x", profile = hivemq-cloud, connections = 1
                         username_file = e, password_file = f, proxy = "http://me:pass@proxy:1"
                         proto_ver = v4, keepalive_s = 1, clientid_prefix = c, session_expiry_s = 1, receive_maximum = 1
-                        max_packet_size = 1MB, subscribe_qos = 1, retain_handling = 1 }
+                        max_packet_size = 1MB, subscribe_qos = 1, retain_handling = 1, watch_drops = false
+                        profile_limits { max_qos = 1, retain = false, will = false, max_payload_bytes = 1
+                          max_topic_bytes = 99, max_topic_levels = 9, max_inflight = 1, max_publish_rate = 1 } }
                         s { server = h
                         """).configuration();
         BridgeSettings bridge = configuration.bridges().values().iterator().next();
@@ -78,7 +80,7 @@ class EffectiveConfigurationTest {
         assertThat(keys(SettingsTree.map(
                         EffectiveConfiguration.all(configuration, Map.of()).get("local"))))
                 .containsAll(keys(BrokerSettings.class).stream()
-                        .filter(key -> !key.matches("ssl\\.(sni|alpn|.*file)|.*_file|proxy|profile"))
+                        .filter(key -> !key.matches("ssl\\.(sni|alpn|.*file)|.*_file|proxy|profile|.*max_qos"))
                         .toList());
     }
 

@@ -37,7 +37,10 @@ class CloudsIT {
                 "large"),
         EVENT_GRID(
                 Profile.AZURE_EVENT_GRID,
-                packet -> packet.qos() == 2 || packet.retain() || isLonger(packet, 512) || isDeeper(packet, 7),
+                packet -> packet.qos() == 2
+                        || (packet.retain() && isLonger(packet, 64))
+                        || isLonger(packet, 512)
+                        || isDeeper(packet, 7),
                 "a/b/c/d/e/f/g/h/i",
                 "large"),
         IOT_HUB(
@@ -84,7 +87,8 @@ class CloudsIT {
                 bridge.append(message("kept", 1, Qos.AT_LEAST_ONCE, true));
                 bridge.append(message("a/b/c/d/e/f/g/h/i", 1, Qos.AT_LEAST_ONCE, false));
                 bridge.append(message("large", 1025 * KILOBYTE, Qos.AT_LEAST_ONCE, false));
-                bridge.appendEach("ordinary", 0, 20, Qos.AT_LEAST_ONCE);
+                bridge.append(message("kept/large", 65 * KILOBYTE, Qos.AT_LEAST_ONCE, true));
+                bridge.appendEach("ordinary", 0, 19, Qos.AT_LEAST_ONCE);
                 bridge.awaitDrained();
 
                 assertThat(peer.connections()).isOne();

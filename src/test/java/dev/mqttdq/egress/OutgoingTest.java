@@ -80,7 +80,7 @@ class OutgoingTest {
     @ParameterizedTest
     @CsvSource({"0, 0, 0", "1, 0, 0", "2, 0, 0", "0, 1, 0", "1, 1, 1", "2, 1, 1", "2, 2, 2"})
     void staysBelowTheQosOfTheRemote(int published, int maximum, int expected) {
-        Connack limits = new Connack(false, 10, 1000, Qos.of(maximum), true, true);
+        Connack limits = new Connack(false, 10, 1000, Qos.of(maximum), true, Connack.Features.ALL);
 
         assertThat(sent(message("a", Qos.of(published), false), settings(), limits, ARRIVED)
                         .qos()
@@ -90,7 +90,7 @@ class OutgoingTest {
 
     @Test
     void clearsRetainWhereTheRemoteHasNone() {
-        Connack limits = new Connack(false, 10, 1000, Qos.EXACTLY_ONCE, false, true);
+        Connack limits = new Connack(false, 10, 1000, Qos.EXACTLY_ONCE, false, Connack.Features.ALL);
 
         assertThat(sent(message("a", Qos.AT_MOST_ONCE, true), settings(), limits, ARRIVED)
                         .retain())
@@ -162,7 +162,7 @@ class OutgoingTest {
     }
 
     private static Connack atMost(long bytes) {
-        return new Connack(false, 10, bytes, Qos.EXACTLY_ONCE, true, true);
+        return new Connack(false, 10, bytes, Qos.EXACTLY_ONCE, true, Connack.Features.ALL);
     }
 
     private static BridgeMessage message(String topic, Qos qos, boolean retain) {

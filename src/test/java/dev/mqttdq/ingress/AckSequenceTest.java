@@ -3,9 +3,9 @@ package dev.mqttdq.ingress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.mqtt.MqttConnection;
-import dev.mqttdq.mqtt.OutboundPublish;
 import dev.mqttdq.mqtt.RemoteException;
+import dev.mqttdq.mqtt.Suback;
+import dev.mqttdq.mqtt.SubscribingConnection;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -99,7 +99,7 @@ class AckSequenceTest {
     }
 
     /** Written by whoever holds the sequence's lock. */
-    private static final class Recording implements MqttConnection {
+    private static final class Recording implements SubscribingConnection {
 
         private final List<String> acknowledged = Collections.synchronizedList(new ArrayList<>());
 
@@ -119,7 +119,27 @@ class AckSequenceTest {
         }
 
         @Override
-        public void publish(OutboundPublish publish, Consumer<@Nullable RemoteException> answer) {
+        public void subscribe(String filter, int identifier, Qos qos, int retainHandling, Consumer<Suback> result) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void unsubscribe(List<String> filters, Consumer<@Nullable RemoteException> result) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void refuse(int packetId) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public boolean isCaughtUp() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public boolean isReceiving() {
             throw new UnsupportedOperationException();
         }
 

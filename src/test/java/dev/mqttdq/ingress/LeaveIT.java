@@ -156,7 +156,7 @@ class LeaveIT {
             side.leave();
             broker.awaitReceived(UNSUBSCRIBE, 2);
 
-            side.awaitProblem("does not unsubscribe");
+            side.awaitProblem("refused to unsubscribe");
             assertThat(side.state().presence()).isEqualTo(Presence.LEAVING);
             assertThat(cleanStarts(broker)).containsExactly(false);
         }

@@ -23,7 +23,8 @@ class CaughtUpIT {
         try (Network network = new Network();
                 ScriptedPeer peer = ScriptedPeer.started()) {
             SessionSettings settings = TestSessions.at(peer.port(), SslSettings.OFF, version, 100);
-            MqttConnection connection = network.lane().connection(settings, new ReceiveBudget(() -> 1 << 20), listener);
+            SubscribingConnection connection =
+                    network.lane().dedicated(settings, new ReceiveBudget(() -> 1 << 20), listener, listener);
             connection.connect();
             await().until(() -> listener.connected.getCount() == 0);
             assertThat(connection.isCaughtUp()).isTrue();
@@ -41,14 +42,14 @@ class CaughtUpIT {
     }
 
     /** Held up by the first message. */
-    private static final class Slow implements SessionListener {
+    private static final class Slow implements SessionListener<SubscribingConnection>, MessageListener {
 
         private final CountDownLatch connected = new CountDownLatch(1);
         private final CountDownLatch released = new CountDownLatch(1);
         private final AtomicInteger told = new AtomicInteger();
 
         @Override
-        public void connected(MqttConnection connection, Connack connack) {
+        public void connected(SubscribingConnection connection, Connack connack) {
             connected.countDown();
         }
 
@@ -58,7 +59,7 @@ class CaughtUpIT {
         }
 
         @Override
-        public void arrived(MqttConnection connection, List<InboundPublish> publishes) {
+        public void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
             told.addAndGet(publishes.size());
             try {
                 released.await();

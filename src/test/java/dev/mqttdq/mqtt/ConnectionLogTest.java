@@ -29,7 +29,10 @@ class ConnectionLogTest {
         all(lost);
         all(refused);
         all(refused);
-        assertThat(lines(output)).singleElement().asString().contains("to-cloud: cloud:1883 is away: refused");
+        assertThat(lines(output))
+                .singleElement()
+                .asString()
+                .contains("to-cloud: cannot connect to cloud:1883 (refused); retrying");
 
         clock.addAndGet(Duration.ofMinutes(5).toNanos());
         log.connected(1, BROKER);
@@ -37,7 +40,7 @@ class ConnectionLogTest {
         log.connected(2, BROKER);
         assertThat(lines(output)).hasSize(1);
         log.connected(1, BROKER);
-        assertThat(lines(output)).hasSize(2).last().asString().contains("is back, after 300 s");
+        assertThat(lines(output)).hasSize(2).last().asString().contains("reconnected to cloud:1883 after 300 s");
     }
 
     @Test
@@ -58,7 +61,14 @@ class ConnectionLogTest {
         assertThat(lines(output)).isEmpty();
 
         log.connected(1, BROKER);
-        assertThat(lines(output)).singleElement().asString().contains("connected to cloud:1883 again; hung up");
+        assertThat(lines(output)).singleElement().asString().contains("reconnected to cloud:1883 (hung up)");
+    }
+
+    @Test
+    void logsARefusedConnectOnceEvenDirectlyAfterAnOutage(CapturedOutput output) {
+        all(refused);
+        all(new RemoteException(Reason.REASON_CODE, "not authorized"));
+        assertThat(lines(output)).hasSize(2).last().asString().contains("WARN", "not authorized");
     }
 
     private void all(RemoteException reason) {

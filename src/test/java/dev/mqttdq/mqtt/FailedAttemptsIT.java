@@ -174,12 +174,11 @@ class FailedAttemptsIT {
 
     private SupervisedSession session(String clientId, ProtocolVersion version, int port) {
         SessionSettings settings = TestSessions.at(port, SslSettings.OFF, version, 0);
-        return new SupervisedSession(
+        return SupervisedSession.publishing(
                 new ConnectionLog(clientId, loop::nanoTime),
                 loop,
                 network.lane(),
                 () -> settings,
-                new ReceiveBudget(() -> Long.MAX_VALUE),
                 new BackOff(Duration.ofMillis(1), Duration.ofMillis(1), new Random(1)),
                 counting);
     }
@@ -188,14 +187,14 @@ class FailedAttemptsIT {
         assertThat(loop.executeAndWait(task, PATIENCE)).isTrue();
     }
 
-    private static final class Counting implements SessionListener {
+    private static final class Counting implements SessionListener<PublishingConnection> {
 
         private final AtomicInteger failures = new AtomicInteger();
         private volatile boolean connected;
         private volatile String lastReason = "";
 
         @Override
-        public void connected(MqttConnection connection, Connack connack) {
+        public void connected(PublishingConnection connection, Connack connack) {
             connected = true;
         }
 

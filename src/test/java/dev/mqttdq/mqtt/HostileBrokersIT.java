@@ -133,21 +133,21 @@ class HostileBrokersIT {
         return runtime.totalMemory() - runtime.freeMemory();
     }
 
-    private final class Client implements SessionListener {
+    private final class Client implements SessionListener<SubscribingConnection>, MessageListener {
 
         private final CompletableFuture<String> lost = new CompletableFuture<>();
-        private final MqttConnection connection;
+        private final SubscribingConnection connection;
 
         Client(boolean tls) {
             SslSettings ssl = new SslSettings(tls, Verify.VERIFY_NONE, null, null, null, null, null);
             int port = ((InetSocketAddress) server.localAddress()).getPort();
             SessionSettings settings = TestSessions.at(port, ssl, ProtocolVersion.V5, 100);
-            connection = network.lane().connection(settings, new ReceiveBudget(() -> 1 << 20), this);
+            connection = network.lane().dedicated(settings, new ReceiveBudget(() -> 1 << 20), this, this);
             connection.connect();
         }
 
         @Override
-        public void connected(MqttConnection accepted, Connack connack) {}
+        public void connected(SubscribingConnection accepted, Connack connack) {}
 
         @Override
         public void disconnected(RemoteException reason) {
@@ -155,7 +155,7 @@ class HostileBrokersIT {
         }
 
         @Override
-        public void arrived(MqttConnection accepted, List<InboundPublish> publishes) {}
+        public void arrived(SubscribingConnection accepted, List<InboundPublish> publishes) {}
     }
 
     /** Says its lines as soon as it hears anything, then listens until the client hangs up. */

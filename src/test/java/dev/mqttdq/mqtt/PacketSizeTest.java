@@ -51,7 +51,7 @@ class PacketSizeTest {
 
         try (Network network = new Network();
                 ScriptedPeer peer = ScriptedPeer.started()) {
-            MqttConnection connection = connect(network, peer);
+            PublishingConnection connection = connect(network, peer);
             for (int i = 0; i < messages.size(); i++) {
                 connection.publish(messages.get(i), refusal -> {});
                 peer.awaitReceived(PUBLISH, i + 1);
@@ -66,13 +66,13 @@ class PacketSizeTest {
         }
     }
 
-    private static MqttConnection connect(Network network, ScriptedPeer peer) throws Exception {
+    private static PublishingConnection connect(Network network, ScriptedPeer peer) throws Exception {
         SessionSettings settings = TestSessions.at(peer.port(), SslSettings.OFF, ProtocolVersion.V5, 0);
         CompletableFuture<Connack> connected = new CompletableFuture<>();
-        MqttConnection connection = network.lane()
-                .connection(settings, new ReceiveBudget(() -> Long.MAX_VALUE), new SessionListener() {
+        PublishingConnection connection = network.lane()
+                .publisher(settings, new SessionListener<PublishingConnection>() {
                     @Override
-                    public void connected(MqttConnection accepted, Connack connack) {
+                    public void connected(PublishingConnection accepted, Connack connack) {
                         connected.complete(connack);
                     }
 

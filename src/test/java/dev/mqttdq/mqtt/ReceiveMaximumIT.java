@@ -30,8 +30,7 @@ class ReceiveMaximumIT {
                 ScriptedPeer peer = ScriptedPeer.started()) {
             peer.connack(properties -> properties.receiveMaximum(1)).on(PUBLISH, Reaction.SILENCE);
             SessionSettings settings = TestSessions.at(peer.port(), SslSettings.OFF, ProtocolVersion.V5, 0);
-            MqttConnection connection =
-                    network.lane().connection(settings, new ReceiveBudget(() -> Long.MAX_VALUE), told);
+            PublishingConnection connection = network.lane().publisher(settings, told);
             connection.connect();
             await().atMost(PATIENCE).until(() -> told.connacks.size() == 1);
 
@@ -49,13 +48,13 @@ class ReceiveMaximumIT {
         return new OutboundPublish("t", new byte[] {1}, qos, false, MessageProperties.NONE);
     }
 
-    private static final class Told implements SessionListener {
+    private static final class Told implements SessionListener<PublishingConnection> {
 
         private final List<Connack> connacks = new CopyOnWriteArrayList<>();
         private final List<RemoteException> failures = new CopyOnWriteArrayList<>();
 
         @Override
-        public void connected(MqttConnection connection, Connack connack) {
+        public void connected(PublishingConnection connection, Connack connack) {
             connacks.add(connack);
         }
 

@@ -19,6 +19,14 @@ final class TestSessions {
                 BrokerSettings.class,
                 Map.of("name", "test", "broker", new ServerAddress("127.0.0.1", port), "ssl", ssl));
         return new SessionSettings(
-                broker, version, "test", Duration.ofMinutes(1), Duration.ZERO, receiveMaximum, 4 << 20, null);
+                broker,
+                version,
+                "test",
+                Duration.ofMinutes(1),
+                Duration.ZERO,
+                receiveMaximum,
+                4 << 20,
+                null,
+                ConnectionOptions.DEFAULT);
     }
 }

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.AccessSettings;
 import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.BrokerSettings.SourceProtocol;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.Secret;
 import dev.mqttdq.config.ServerAddress;
@@ -17,6 +18,7 @@ import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.ingress.LocalSubscription;
 import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.ingress.Selection;
+import dev.mqttdq.ingress.SourceWarning;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.store.PartitionQueue;
@@ -28,8 +30,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.integration.channel.DirectChannel;
@@ -44,26 +48,28 @@ public final class LocalSide implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final Loops loops;
+    private final QueueCounters counters = new QueueCounters();
     private final ReceiveBudget handOver = new ReceiveBudget(() -> HAND_OVER_BYTES);
     private final IngressAdapter adapter;
 
     private LocalSide(Builder builder, List<? extends PartitionQueue> partitions) {
         loops = new Loops(builder.name + "-ingress", InstantSource.system());
         adapter = new IngressAdapter(
-                new LocalSubscription(
+                LocalSubscription.of(
                         builder.name,
+                        null,
                         builder.settings(),
                         new Selection(
                                 TopicFilters.of(builder.filters),
                                 TopicFilters.of(builder.excluded),
                                 builder.maxHops,
                                 builder.site),
-                        builder.settings().clientidPrefix() + builder.name,
-                        null),
+                        new LocalSubscription.Instance("node", builder.shareGroup),
+                        builder.sessions),
                 builder.sessions,
                 loops.runtime(),
                 handOver,
-                new EnqueueCounter(builder.name, new QueueCounters(), (message, latency) -> {}, System::nanoTime));
+                new EnqueueCounter(builder.name, counters, (message, latency) -> {}, System::nanoTime));
         adapter.setBeanFactory(new DefaultListableBeanFactory());
         adapter.setOutputChannel(router(partitions));
         adapter.afterPropertiesSet();
@@ -86,6 +92,22 @@ public final class LocalSide implements AutoCloseable {
 
     public IngressState state() {
         return adapter.state();
+    }
+
+    /** Counts the messages that were dropped before they reached a partition. */
+    public QueueCounters counters() {
+        return counters;
+    }
+
+    public SourceWarning awaitWarning(String kind) {
+        return await(kind)
+                .atMost(PATIENCE)
+                .until(
+                        () -> state().warnings().stream()
+                                .filter(warning -> warning.kind().equals(kind))
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
     }
 
     /** Bytes that came in and are not stored. */
@@ -142,10 +164,12 @@ public final class LocalSide implements AutoCloseable {
         private Secret password = Secret.NONE;
         private SslSettings ssl = SslSettings.OFF;
         private AccessSettings access = AccessSettings.DIRECT;
-        private ProtocolVersion version = ProtocolVersion.V5;
+        private SourceProtocol version = SourceProtocol.V5;
         private Duration keepalive = Duration.ofSeconds(60);
         private int receiveMaximum = 1024;
         private int maxHops;
+        private @Nullable String shareGroup;
+        private final Map<String, Object> overrides = new HashMap<>();
         private @Nullable String site;
         private LocalSessionNotes sessions = forgotten();
 
@@ -186,7 +210,7 @@ public final class LocalSide implements AutoCloseable {
         }
 
         public Builder version(ProtocolVersion version) {
-            this.version = version;
+            this.version = SourceProtocol.valueOf(version.name());
             return this;
         }
 
@@ -202,6 +226,17 @@ public final class LocalSide implements AutoCloseable {
 
         public Builder maxHops(int times) {
             maxHops = times;
+            return this;
+        }
+
+        /** Sets any component of {@link BrokerSettings}. */
+        public Builder setting(String component, Object value) {
+            overrides.put(component, value);
+            return this;
+        }
+
+        public Builder shareGroup(String group) {
+            shareGroup = group;
             return this;
         }
 
@@ -239,21 +274,22 @@ public final class LocalSide implements AutoCloseable {
         }
 
         private BrokerSettings settings() {
-            return TestSettings.of(
-                    BrokerSettings.class,
-                    Map.ofEntries(
-                            Map.entry("name", "local"),
-                            Map.entry("broker", server),
-                            Map.entry("username", username),
-                            Map.entry("password", password),
-                            Map.entry("ssl", ssl),
-                            Map.entry("access", access),
-                            Map.entry("protoVer", version),
-                            Map.entry("keepalive", keepalive),
-                            Map.entry("clientidPrefix", "local-"),
-                            Map.entry("sessionExpiry", Duration.ofHours(1)),
-                            Map.entry("receiveMaximum", receiveMaximum),
-                            Map.entry("connectTimeout", Duration.ofSeconds(10))));
+            Map<String, Object> values = new HashMap<>(Map.ofEntries(
+                    Map.entry("name", "local"),
+                    Map.entry("broker", server),
+                    Map.entry("username", username),
+                    Map.entry("password", password),
+                    Map.entry("ssl", ssl),
+                    Map.entry("access", access),
+                    Map.entry("protocol", version),
+                    Map.entry("watchDrops", false),
+                    Map.entry("keepalive", keepalive),
+                    Map.entry("clientidPrefix", "local-"),
+                    Map.entry("sessionExpiry", Duration.ofHours(1)),
+                    Map.entry("receiveMaximum", receiveMaximum),
+                    Map.entry("connectTimeout", Duration.ofSeconds(10))));
+            values.putAll(overrides);
+            return TestSettings.of(BrokerSettings.class, values);
         }
     }
 }

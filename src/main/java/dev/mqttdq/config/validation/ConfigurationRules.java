@@ -9,6 +9,7 @@ import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.MessageQueuesSettings.AutoCreate;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.NotifySettings;
+import dev.mqttdq.config.Profile;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.SslSettings;
 import dev.mqttdq.config.VariableReference;
@@ -104,6 +105,14 @@ public final class ConfigurationRules {
                     path + ".site",
                     bridge.site(),
                     "needs proto_ver = v5 here and in " + source.key() + ": older protocols do not carry it");
+        }
+        if (configuration.cluster().enabled()
+                && !source.isLocal()
+                && source.hasDefaultClientIdPrefix()
+                && bridge.site() == null) {
+            findings.warn(source.key()
+                    + ".clientid_prefix is the default: sites with the same prefix and cluster.share_group split the messages of "
+                    + path + " between them; give each site its own prefix");
         }
         checkReceiving(source);
     }
@@ -261,8 +270,13 @@ public final class ConfigurationRules {
 
     private void check(NotifySettings notifying) {
         for (String broker : notifying.at()) {
-            if (configuration.broker(broker) == null) {
+            BrokerSettings settings = configuration.broker(broker);
+            if (settings == null) {
                 findings.refuse("notify.at", broker, "must be local, or a name in remotes");
+            } else if (settings.profile() == Profile.AZURE_IOT_HUB) {
+                findings.warn(
+                        "notify.at: '" + broker
+                                + "' is skipped, because azure-iot-hub allows one connection per device and only its own topics");
             }
         }
     }

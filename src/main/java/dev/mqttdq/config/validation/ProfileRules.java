@@ -4,6 +4,7 @@ import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BridgeSettings.RetainRule;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Profile;
+import dev.mqttdq.config.ProfileOverrides;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.SettingType;
@@ -17,48 +18,58 @@ final class ProfileRules {
         String path = broker.key();
         Profile profile = broker.profile();
         if (profile == null) {
+            if (!broker.profileLimits().equals(ProfileOverrides.NONE)) {
+                findings.refuse(path + ".profile_limits", "requires a profile");
+            }
             Profile.of(broker.broker().host())
-                    .ifPresent(known -> findings.warn(path + ".server looks like " + known + ": with profile = " + known
-                            + " nothing is sent that it hangs up at"));
+                    .ifPresent(known -> findings.warn(path + ".server looks like " + known + ": set profile = " + known
+                            + " to apply its limits"));
         } else if (!broker.ssl().enable()) {
-            findings.warn(path + ".ssl.enable is false: " + profile + " takes connections with TLS only");
+            findings.warn(path + ".ssl.enable is false: " + profile + " requires TLS");
         }
     }
 
     static void check(String path, BridgeSettings bridge, Findings findings) {
+        if (bridge.source().profile() == Profile.AZURE_IOT_HUB) {
+            findings.warn(
+                    path
+                            + ".source cannot work: azure-iot-hub allows one connection per device, with the device ID as client ID; use another source");
+        }
         Profile profile = bridge.remote().profile();
         if (profile == null) {
             return;
         }
-        Profile.Limits limits = profile.limits();
+        Profile.Limits limits = bridge.remote().profileLimits().limitsOf(profile);
         if (profile.isBeforeV5() && bridge.protoVer() == ProtocolVersion.V5) {
-            findings.refuse(path + ".proto_ver", "v5", "must be v4: " + profile + " speaks no other");
+            findings.refuse(path + ".proto_ver", "v5", "must be v4: " + profile + " supports only MQTT 3.1.1");
         }
         if (bridge.remoteQos().lowest().compareTo(limits.qos()) > 0) {
             findings.warn(path + ".remote_qos is " + SettingType.label(bridge.remoteQos()) + ": " + profile
-                    + " takes at most 1, and gets that");
+                    + " supports at most QoS " + limits.qos().value() + ", so messages are downgraded");
         }
         if (bridge.remoteRetain() == RetainRule.TRUE && !limits.retained()) {
             findings.warn(path + ".remote_retain is true: " + profile
-                    + " takes no retained messages, and gets them as others");
+                    + " does not support retained messages, so the flag is cleared");
         }
         if (bridge.keepalive().isZero() || bridge.keepalive().toSeconds() > limits.keepalive()) {
             findings.warn(path + ".keepalive_s is " + bridge.keepalive().toSeconds() + ": " + profile
-                    + " wants one from 1 to " + limits.keepalive());
+                    + " requires a value from 1 to " + limits.keepalive());
         }
         int rate = limits.rate() * bridge.poolSize();
         if (rate > 0 && bridge.maxPublishRate() > rate) {
-            findings.warn(path + ".max_publish_rate is more than " + profile + " takes of " + bridge.poolSize()
+            findings.warn(path + ".max_publish_rate exceeds the limit of " + profile + " for " + bridge.poolSize()
                     + " connections, which is " + rate);
         }
         // The shortest topic that a filter lets in.
         bridge.filterTopic()
                 .all()
-                .forEach(filter -> profile.refuses(bridge.remoteTopic(filter.value()
-                                .replace("/#", "")
-                                .replace('#', 'x')
-                                .replace('+', 'x')))
-                        .ifPresent(why -> findings.warn(path + ".remote_topic: nothing that matches " + filter.value()
-                                + " will pass: " + why)));
+                .forEach(filter -> profile.refuses(
+                                bridge.remoteTopic(filter.value()
+                                        .replace("/#", "")
+                                        .replace('#', 'x')
+                                        .replace('+', 'x')),
+                                limits)
+                        .ifPresent(why -> findings.warn(path + ".remote_topic: no message that matches "
+                                + filter.value() + " can be delivered: " + why)));
     }
 }

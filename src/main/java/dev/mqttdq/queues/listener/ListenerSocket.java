@@ -1,7 +1,7 @@
 package dev.mqttdq.queues.listener;
 
 import dev.mqttdq.config.MessageQueuesSettings.Listener;
-import dev.mqttdq.mqtt.WebSocketFrames;
+import dev.mqttdq.mqtt.transport.WebSocketFrames;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;

@@ -4,10 +4,9 @@ import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
-import dev.mqttdq.mqtt.MqttConnection;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.OutboundPublish;
-import dev.mqttdq.mqtt.ReceiveBudget;
+import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.RemoteException.Reason;
 import dev.mqttdq.mqtt.SessionListener;
@@ -30,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * broker has not answered when that ends is sent again on the next, so it may arrive twice. All waits in memory: who published it is
  * answered only when the broker has it.
  */
-final class LocalPublisher implements SessionListener {
+final class LocalPublisher implements SessionListener<PublishingConnection> {
 
     private static final int MOST_WAITING = 10_000;
     private static final int ATTEMPTS = 3;
@@ -39,7 +38,7 @@ final class LocalPublisher implements SessionListener {
     private final SupervisedSession session;
     private final Deque<Message> waiting = new ArrayDeque<>();
     private final Set<Message> sent = new LinkedHashSet<>();
-    private @Nullable MqttConnection connection;
+    private @Nullable PublishingConnection connection;
     private int window;
 
     private static final class Message {
@@ -58,12 +57,11 @@ final class LocalPublisher implements SessionListener {
     LocalPublisher(Network network, Supplier<SessionSettings> settings, LongSupplier nanoTime) {
         Network.Lane lane = network.lane();
         loop = lane.loopOfBridge("queue-listener", "publisher", nanoTime);
-        session = new SupervisedSession(
+        session = SupervisedSession.publishing(
                 new ConnectionLog("queue listener", nanoTime),
                 loop,
                 lane,
-                settings,
-                new ReceiveBudget(() -> Long.MAX_VALUE),
+                () -> settings.get().negotiatingVersion(),
                 new BackOff(),
                 this);
     }
@@ -82,7 +80,7 @@ final class LocalPublisher implements SessionListener {
     }
 
     private void send() {
-        MqttConnection present = connection;
+        PublishingConnection present = connection;
         while (present != null && !waiting.isEmpty() && sent.size() < window) {
             Message next = waiting.remove();
             sent.add(next);
@@ -100,7 +98,7 @@ final class LocalPublisher implements SessionListener {
     }
 
     @Override
-    public void connected(MqttConnection accepted, Connack connack) {
+    public void connected(PublishingConnection accepted, Connack connack) {
         connection = accepted;
         window = connack.receiveMaximum();
         send();

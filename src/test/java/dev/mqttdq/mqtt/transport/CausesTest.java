@@ -1,4 +1,4 @@
-package dev.mqttdq.mqtt;
+package dev.mqttdq.mqtt.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

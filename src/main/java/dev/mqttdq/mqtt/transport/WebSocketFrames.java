@@ -1,4 +1,4 @@
-package dev.mqttdq.mqtt;
+package dev.mqttdq.mqtt.transport;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -12,15 +12,21 @@ import java.util.List;
 /** The bytes of MQTT in binary frames (MQTT 5.0 section 6), whose limits mean nothing. */
 public final class WebSocketFrames extends MessageToMessageCodec<WebSocketFrame, ByteBuf> {
 
+    /** Netty-based brokers such as Artemis reject larger frames by default. */
+    private static final int MAX_FRAME_BYTES = 65_535;
+
     @Override
     protected void encode(ChannelHandlerContext ctx, ByteBuf bytes, List<Object> out) {
-        out.add(new BinaryWebSocketFrame(bytes.retain()));
+        do {
+            out.add(new BinaryWebSocketFrame(
+                    bytes.readRetainedSlice(Math.min(MAX_FRAME_BYTES, bytes.readableBytes()))));
+        } while (bytes.isReadable());
     }
 
     @Override
     protected void decode(ChannelHandlerContext ctx, WebSocketFrame frame, List<Object> out) {
         if (frame instanceof TextWebSocketFrame) {
-            throw new CorruptedFrameException("not MQTT: text over WebSocket");
+            throw new CorruptedFrameException("MQTT protocol error: WebSocket text frame");
         }
         out.add(frame.content().retain());
     }

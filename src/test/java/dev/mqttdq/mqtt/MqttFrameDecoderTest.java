@@ -17,12 +17,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class WholePacketsTest {
+class MqttFrameDecoderTest {
 
     private static final String CONNACK = "20020000";
     private static final int LARGEST = 1_000;
 
-    private final WholePackets packets = new WholePackets(LARGEST);
+    private final MqttFrameDecoder packets = new MqttFrameDecoder(LARGEST, false);
     private final EmbeddedChannel channel = new EmbeddedChannel(packets);
 
     @Test
@@ -91,7 +91,7 @@ class WholePacketsTest {
                         retain,
                         MessageProperties.NONE,
                         List.of(),
-                        remaining + 5));
+                        new InboundPublish.Skipped(InboundPublish.Defect.TOO_LARGE, remaining + 5)));
         assertThat(message.payload()).isEmpty();
         for (int left = remaining - kept.length() / 2 - 3; left > 0; left -= 1_000_000) {
             channel.writeInbound(Unpooled.wrappedBuffer(new byte[Math.min(left, 1_000_000)]));
@@ -110,7 +110,7 @@ class WholePacketsTest {
 
     @Test
     void aPublisherIsSentNothingLong() {
-        EmbeddedChannel publishing = new EmbeddedChannel(new WholePackets(0));
+        EmbeddedChannel publishing = new EmbeddedChannel(new MqttFrameDecoder(0, false));
 
         assertThatThrownBy(() -> publishing.writeInbound(bytes(CONNACK + "30818008")))
                 .hasMessageContaining("131073");

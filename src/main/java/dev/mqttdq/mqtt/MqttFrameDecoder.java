@@ -2,28 +2,32 @@ package dev.mqttdq.mqtt;
 
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.InboundPublish.Defect;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.CorruptedFrameException;
 import io.netty.handler.codec.TooLongFrameException;
+import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
+import io.netty.handler.codec.mqtt.MqttMessageBuilders;
 import io.netty.handler.codec.mqtt.MqttMessageType;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Lets only whole packets through to the codec, CONNACK first, as many at a time as there are. One that claims to be longer
- * than a broker has reason to send ends the connection before anything of it is held. The codec believes the lengths within a packet and
- * would wait for what they promise: whoever comes after it checks that it has read {@link #passed} packets.
+ * Passes only complete, bounded packets to Netty's decoder, starting with CONNACK. That decoder trusts the lengths inside a packet, so
+ * the handler after it must check that it produced {@link #passed} packets.
  *
- * <p>A message that is longer than the broker was told is read past without being held. Only its topic and identifier are taken, as an
- * {@link InboundPublish}, so that it can be acknowledged: else the broker would send it for ever, with all others behind it.
+ * <p>A PUBLISH that is too large or undecodable is skipped and emitted as an {@link InboundPublish} without content. It has to be
+ * acknowledged: otherwise the broker would redeliver it for ever, ahead of all other messages.
  */
-final class WholePackets extends ByteToMessageDecoder {
+final class MqttFrameDecoder extends ByteToMessageDecoder {
 
     private static final int LARGEST_OTHER = 128 * 1024;
     private static final int LENGTH_BYTES = 4;
     private static final int INCOMPLETE = -1;
+    private static final int LEGACY_CONNACK_BYTES = 4;
 
     private final long largestMessage;
 
@@ -31,10 +35,11 @@ final class WholePackets extends ByteToMessageDecoder {
     /** Bytes of a message that are still to be read past. */
     private long unwanted;
 
-    private boolean hasRead;
+    private final boolean v5;
 
     /** @param largestMessage that is wanted; 0: no messages come in on this connection */
-    WholePackets(long largestMessage) {
+    MqttFrameDecoder(long largestMessage, boolean v5) {
+        this.v5 = v5;
         this.largestMessage = largestMessage;
     }
 
@@ -43,16 +48,9 @@ final class WholePackets extends ByteToMessageDecoder {
         return passed;
     }
 
-    /** Whether anything was read since this was last asked. */
-    boolean hasRead() {
-        boolean had = hasRead;
-        hasRead = false;
-        return had;
-    }
-
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-        hasRead = true;
+
         if (unwanted > 0) {
             int some = (int) Math.min(unwanted, in.readableBytes());
             in.skipBytes(some);
@@ -63,26 +61,54 @@ final class WholePackets extends ByteToMessageDecoder {
         int end = begin;
         int length = length(in, end);
         if (passed == 0 && in.isReadable() && type(in, begin) != MqttMessageType.CONNACK.value()) {
-            throw new CorruptedFrameException("not MQTT: CONNECT was not answered with CONNACK");
+            throw new CorruptedFrameException(
+                    "MQTT protocol error: expected CONNACK; check the port, transport and ssl.enable");
         }
-        while (length != INCOMPLETE && length <= in.writerIndex() - end && !isTooLong(in, end, length)) {
+        if (v5 && passed == 0 && length == LEGACY_CONNACK_BYTES && in.readableBytes() >= length) {
+            legacyConnack(in, out);
+            return;
+        }
+        Defect defect = null;
+        while (length != INCOMPLETE) {
+            defect = defect(in, end, length);
+            if (defect != null || length > in.writerIndex() - end) {
+                break;
+            }
             end += length;
             passed++;
             length = length(in, end);
         }
         if (end > begin) {
             out.add(in.readRetainedSlice(end - begin));
-        } else if (length != INCOMPLETE && isTooLong(in, begin, length)) {
-            passOver(in, length, out);
+        } else if (defect != null) {
+            skip(in, length, defect, out);
         }
+    }
+
+    /** A 3.1.1 broker responds to an MQTT 5 CONNECT without the properties that Netty's decoder would wait for. */
+    private void legacyConnack(ByteBuf in, List<Object> out) {
+        byte code = in.skipBytes(LEGACY_CONNACK_BYTES - 1).readByte();
+        passed++;
+        out.add(MqttMessageBuilders.connAck()
+                .returnCode(
+                        code == 0
+                                ? MqttConnectReturnCode.CONNECTION_REFUSED_UNACCEPTABLE_PROTOCOL_VERSION
+                                : MqttConnectReturnCode.valueOf(code))
+                .build());
     }
 
     private static int type(ByteBuf in, int begin) {
         return in.getUnsignedByte(begin) >> 4;
     }
 
-    private boolean isTooLong(ByteBuf in, int begin, int length) {
-        return largestMessage > 0 && length > largestMessage && type(in, begin) == MqttMessageType.PUBLISH.value();
+    private @Nullable Defect defect(ByteBuf in, int begin, int length) {
+        if (largestMessage == 0 || type(in, begin) != MqttMessageType.PUBLISH.value()) {
+            return null;
+        }
+        if (length > largestMessage) {
+            return Defect.TOO_LARGE;
+        }
+        return length > in.writerIndex() - begin ? null : PublishValidator.check(in.slice(begin, length), v5);
     }
 
     /** How long the packet is that begins there (MQTT 5.0 section 2.1), if that has come already. */
@@ -98,17 +124,17 @@ final class WholePackets extends ByteToMessageDecoder {
             if (next >= 0) {
                 boolean message = largestMessage > 0 && type(in, begin) == MqttMessageType.PUBLISH.value();
                 if (remaining > LARGEST_OTHER && !message) {
-                    throw new TooLongFrameException(
-                            "a packet of " + remaining + " bytes, where at most " + LARGEST_OTHER + " make sense");
+                    throw new TooLongFrameException("a packet of " + remaining + " bytes exceeds the limit of "
+                            + LARGEST_OTHER + " for control packets");
                 }
                 return 2 + i + remaining;
             }
         }
-        throw new CorruptedFrameException("not MQTT: a malformed remaining length");
+        throw new CorruptedFrameException("MQTT protocol error: malformed remaining length");
     }
 
     /** Takes topic and identifier as soon as they are there (MQTT 5.0 section 3.3.2). */
-    private void passOver(ByteBuf in, int length, List<Object> out) {
+    private void skip(ByteBuf in, int length, Defect defect, List<Object> out) {
         int begin = in.readerIndex();
         int topic = begin + 1;
         while (in.getByte(topic++) < 0) {}
@@ -119,14 +145,14 @@ final class WholePackets extends ByteToMessageDecoder {
         int topicBytes = in.getUnsignedShort(topic);
         int end = topic + 2 + topicBytes + (qos == Qos.AT_MOST_ONCE ? 0 : 2);
         if (end > begin + length) {
-            throw new CorruptedFrameException("not MQTT: a topic that is longer than its message");
+            throw new CorruptedFrameException("MQTT protocol error: the topic exceeds the length of its packet");
         }
         if (in.writerIndex() < end) {
             return;
         }
         int packetId = qos == Qos.AT_MOST_ONCE ? 0 : in.getUnsignedShort(end - 2);
-        if (topicBytes == 0 || packetId == 0 && qos != Qos.AT_MOST_ONCE) {
-            throw new CorruptedFrameException("not MQTT: a message without a topic or an identifier");
+        if (packetId == 0 && qos != Qos.AT_MOST_ONCE) {
+            throw new CorruptedFrameException("MQTT protocol error: PUBLISH without a packet ID");
         }
         out.add(new InboundPublish(
                 packetId,
@@ -136,7 +162,7 @@ final class WholePackets extends ByteToMessageDecoder {
                 (in.getByte(begin) & 1) == 1,
                 MessageProperties.NONE,
                 List.of(),
-                length));
+                new InboundPublish.Skipped(defect, length)));
         passed++;
         in.readerIndex(end);
         unwanted = (long) begin + length - end;

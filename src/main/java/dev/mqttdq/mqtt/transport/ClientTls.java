@@ -1,4 +1,4 @@
-package dev.mqttdq.mqtt;
+package dev.mqttdq.mqtt.transport;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.RegularFile;
@@ -28,7 +28,7 @@ import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 
 /** TLS towards a broker, as configured. */
-final class ClientTls {
+public final class ClientTls {
 
     private ClientTls() {}
 
@@ -37,7 +37,7 @@ final class ClientTls {
      *
      * @param certificates SHA-256 of each that the server may show, in hexadecimal digits; null: {@code ssl} says what is checked
      */
-    static SSLContext context(SslSettings ssl, @Nullable List<String> certificates) throws IOException {
+    public static SSLContext context(SslSettings ssl, @Nullable List<String> certificates) throws IOException {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             SslManagerBundle managers = managers(ssl);
@@ -51,7 +51,7 @@ final class ClientTls {
     }
 
     /** Secures one connection. */
-    static SslHandler handler(SSLContext context, BrokerSettings broker) {
+    public static SslHandler handler(SSLContext context, BrokerSettings broker) {
         SSLEngine engine =
                 context.createSSLEngine(broker.broker().host(), broker.broker().port());
         engine.setUseClientMode(true);
@@ -60,7 +60,7 @@ final class ClientTls {
     }
 
     /** What is said to the server, and checked of it. */
-    static SSLParameters parameters(SSLParameters parameters, BrokerSettings broker) {
+    public static SSLParameters parameters(SSLParameters parameters, BrokerSettings broker) {
         SslSettings ssl = broker.ssl();
         String host = broker.broker().host();
         if (ssl.verify() == Verify.VERIFY_PEER) {
@@ -114,7 +114,7 @@ final class ClientTls {
      * Fails where a server's certificate does not say for which names it is. Java still takes the common name then, which RFC 9525
      * forbids, since authorities do not check it.
      */
-    static void requireNames(SSLSession session) throws IOException, CertificateException {
+    public static void requireNames(SSLSession session) throws IOException, CertificateException {
         X509Certificate server = (X509Certificate) session.getPeerCertificates()[0];
         if (server.getSubjectAlternativeNames() == null) {
             throw new CertificateException("the certificate of " + server.getSubjectX500Principal()

@@ -1,4 +1,4 @@
-package dev.mqttdq.mqtt;
+package dev.mqttdq.mqtt.transport;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.ProtocolVersion;
@@ -19,7 +19,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
 /** What lies between the socket and MQTT where there is no straight way: a proxy, WebSocket. */
-final class Tunnels {
+public final class Tunnels {
 
     private static final int LARGEST_REFUSAL = 64 * 1024;
     private static final int LARGEST_FRAME = 16 << 20;
@@ -27,14 +27,14 @@ final class Tunnels {
     private Tunnels() {}
 
     /** Where a proxy is to lead. It is given the name as such, which it may be the only one to know. */
-    static InetSocketAddress destination(ServerAddress broker) {
+    public static InetSocketAddress destination(ServerAddress broker) {
         return NetUtil.createByteArrayFromIpAddressString(broker.host()) == null
                 ? InetSocketAddress.createUnresolved(broker.host(), broker.port())
                 : new InetSocketAddress(broker.host(), broker.port());
     }
 
     /** Has the proxy lead to the broker before anything else is sent. */
-    static ProxyHandler through(ProxyAddress proxy, InetAddress address, long timeoutMillis) {
+    public static ProxyHandler through(ProxyAddress proxy, InetAddress address, long timeoutMillis) {
         InetSocketAddress there = new InetSocketAddress(address, proxy.address().port());
         String user = proxy.username();
         String password = proxy.password().value();
@@ -46,8 +46,8 @@ final class Tunnels {
     }
 
     /** MQTT in binary frames (MQTT 5.0 section 6). They are held as a whole, so how long they may be is bounded. */
-    static void addWebSocket(ChannelPipeline pipeline, SessionSettings settings) {
-        BrokerSettings broker = settings.broker();
+    public static void addWebSocket(
+            ChannelPipeline pipeline, BrokerSettings broker, ProtocolVersion version, long maxPacketSize) {
         // The name of the broker is no part of it, since names that work may be none of a URI.
         String uri = (broker.ssl().enable() ? "wss" : "ws") + "://broker"
                 + broker.access().path();
@@ -55,8 +55,8 @@ final class Tunnels {
                 .webSocketUri(uri)
                 .customHeaders(new DefaultHttpHeaders().set(HttpHeaderNames.HOST, broker.server()))
                 .generateOriginHeader(false)
-                .subprotocol(settings.version() == ProtocolVersion.V3 ? "mqttv3.1" : "mqtt")
-                .maxFramePayloadLength((int) Math.max(LARGEST_FRAME, Math.min(2 * settings.maxPacketSize(), 1 << 30)))
+                .subprotocol(version == ProtocolVersion.V3 ? "mqttv3.1" : "mqtt")
+                .maxFramePayloadLength((int) Math.max(LARGEST_FRAME, Math.min(2 * maxPacketSize, 1 << 30)))
                 .handshakeTimeoutMillis(broker.connectTimeout().toMillis())
                 // Who closes a connection does not wait for the other side.
                 .sendCloseFrame(null)

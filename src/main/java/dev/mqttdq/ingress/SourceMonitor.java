@@ -1,0 +1,96 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.message.Labelled;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs, counts and remembers the {@link SourceWarning}s of one bridge or queue. Thread-safe. */
+public final class SourceMonitor {
+
+    private static final Logger log = LoggerFactory.getLogger(SourceMonitor.class);
+    private static final long EVENT_VISIBLE = Duration.ofMinutes(5).toNanos();
+
+    /** In order of severity. An event expires; any other warning stays until it is cleared. */
+    enum Kind implements Labelled {
+        CLIENT_ID_CONFLICT(false),
+        SESSION_LOST(true),
+        BROKER_DROPS(true),
+        MESSAGE_DISCARDED(true),
+        SHARED_SUBSCRIPTION_UNVERIFIED(false),
+        HANDOVER_INCOMPLETE(false),
+        QOS_DOWNGRADED(false),
+        SESSION_EXPIRY_REDUCED(false),
+        LEGACY_PROTOCOL(false);
+
+        private final boolean event;
+
+        Kind(boolean event) {
+            this.event = event;
+        }
+    }
+
+    private record Raised(SourceWarning warning, long atNanos) {}
+
+    private final String name;
+    private final LongSupplier nanoTime;
+    private final Map<Kind, Raised> raised = new EnumMap<>(Kind.class);
+    private long sessionsLost;
+    private long brokerDrops;
+
+    /** @param name of the bridge or queue, for the log */
+    public SourceMonitor(String name, LongSupplier nanoTime) {
+        this.name = name;
+        this.nanoTime = nanoTime;
+    }
+
+    /** The active warnings, most severe first. */
+    public synchronized List<SourceWarning> warnings() {
+        long now = nanoTime.getAsLong();
+        raised.entrySet().removeIf(entry -> entry.getKey().event && now - entry.getValue().atNanos >= EVENT_VISIBLE);
+        return raised.values().stream().map(Raised::warning).toList();
+    }
+
+    public synchronized long sessionsLost() {
+        return sessionsLost;
+    }
+
+    public synchronized long brokerDrops() {
+        return brokerDrops;
+    }
+
+    synchronized void countLostSession() {
+        sessionsLost++;
+    }
+
+    synchronized void countBrokerDrops(long messages) {
+        brokerDrops += messages;
+    }
+
+    /** Shows a warning, and logs it unless it is an unchanged condition. */
+    synchronized void warn(Kind kind, boolean degraded, String message, String advice) {
+        Raised before = raised.get(kind);
+        if (kind.event || before == null || !before.warning.message().equals(message)) {
+            log.warn("{}: {}. {}", name, message, advice);
+        }
+        show(kind, degraded, message, advice);
+    }
+
+    /** Shows a warning that the caller logs. */
+    synchronized void show(Kind kind, boolean degraded, String message, String advice) {
+        raised.put(kind, new Raised(new SourceWarning(kind.label(), message, advice, degraded), nanoTime.getAsLong()));
+    }
+
+    synchronized void clear(Kind kind) {
+        raised.remove(kind);
+    }
+
+    /** Conditions depend on the settings, so a rebuilt session determines them again. */
+    synchronized void clearConditions() {
+        raised.keySet().removeIf(kind -> !kind.event);
+    }
+}

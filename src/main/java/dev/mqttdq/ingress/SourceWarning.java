@@ -1,0 +1,11 @@
+package dev.mqttdq.ingress;
+
+/**
+ * A condition at the source broker that loses messages or weakens a guarantee.
+ *
+ * @param kind A stable identifier, such as session_lost
+ * @param message What was observed
+ * @param advice The remedy
+ * @param degraded Whether it prevents the status ok
+ */
+public record SourceWarning(String kind, String message, String advice, boolean degraded) {}

@@ -1,0 +1,17 @@
+package dev.mqttdq.mqtt;
+
+import java.util.List;
+
+/** Receives incoming messages on the I/O thread; must not block. */
+@FunctionalInterface
+public interface MessageListener {
+
+    /** For connections without subscriptions. Nothing is acknowledged, so the broker keeps any QoS 1 and 2 messages. */
+    MessageListener NONE = (connection, publishes) -> {};
+
+    /**
+     * Delivers a non-empty batch in the broker's order. With a {@link SupervisedSession} this can happen before
+     * {@link SessionListener#connected} and after {@link SessionListener#disconnected}.
+     */
+    void arrived(SubscribingConnection connection, List<InboundPublish> publishes);
+}

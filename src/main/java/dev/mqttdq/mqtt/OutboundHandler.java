@@ -1,0 +1,222 @@
+package dev.mqttdq.mqtt;
+
+import dev.mqttdq.message.Qos;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.mqtt.MqttMessage;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import io.netty.util.collection.IntObjectHashMap;
+import io.netty.util.collection.IntObjectMap;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Writes packets in batches, matches responses to requests, and tracks how much of the stream the broker has received. */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
+final class OutboundHandler extends ChannelInboundHandlerAdapter {
+
+    private static final int PACKET_IDS = 65_535;
+
+    /** QoS 0 has no acknowledgements. A ping after this many bytes bounds the time to detect a dead link. */
+    private static final int MAX_BYTES_WITHOUT_REQUEST = 256 << 10;
+
+    private static final int MAX_PENDING_PINGS = 1_024;
+
+    /** Netty adds this to the pending byte count for each queued write. */
+    private static final int WRITE_OVERHEAD = 96;
+
+    private final Channel channel;
+    private final boolean v5;
+    private final TransferProgress progress;
+    private final IntObjectMap<Request> requests = new IntObjectHashMap<>();
+
+    /** Stream positions of unanswered pings. */
+    private final Deque<Long> pings = new ArrayDeque<>();
+
+    private int lastPacketId;
+    private int unwrittenReplies;
+    private boolean flushScheduled;
+    private long written;
+    private long lastRequestEnd;
+    private long confirmed;
+    private long confirmedAtLastSample;
+    private boolean inTransit;
+    private volatile boolean transferring;
+
+    private static final class Request {
+        private final IntConsumer reasonCode;
+
+        /** The stream position after its last packet. */
+        private long end;
+
+        Request(IntConsumer reasonCode) {
+            this.reasonCode = reasonCode;
+        }
+    }
+
+    OutboundHandler(Channel channel, boolean v5, int minBytesPerSecond) {
+        this.channel = channel;
+        this.v5 = v5;
+        progress = new TransferProgress(
+                minBytesPerSecond, channel.eventLoop().ticker().nanoTime());
+    }
+
+    /** Counts encoded bytes; belongs on the socket side of the encoder. */
+    ChannelHandler byteCounter() {
+        return new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void write(ChannelHandlerContext ctx, Object bytes, ChannelPromise promise) {
+                // The WebSocket handshake and control frames pass through here too.
+                written += bytes instanceof ByteBuf buffer ? buffer.readableBytes() : 0;
+                ctx.write(bytes, promise);
+            }
+        };
+    }
+
+    void publish(OutboundPublish publish, Consumer<@Nullable RemoteException> result) {
+        if (publish.qos() != Qos.AT_MOST_ONCE) {
+            request(id -> Packets.publish(publish, id, v5), code -> result.accept(RemoteException.ofReasonCode(code)));
+            return;
+        }
+        send(Packets.publish(publish, 0, v5)).addListener(write -> {
+            if (write.isSuccess()) {
+                result.accept(null);
+            }
+        });
+        if (written - lastRequestEnd >= MAX_BYTES_WITHOUT_REQUEST) {
+            ping();
+        }
+    }
+
+    /** Sends a packet with a free packet ID and reports the reason code of the final response. */
+    void request(IntFunction<MqttMessage> packet, IntConsumer reasonCode) {
+        if (requests.size() == PACKET_IDS) {
+            reasonCode.accept(ReasonCodes.PACKET_ID_IN_USE);
+            return;
+        }
+        do {
+            lastPacketId = lastPacketId % PACKET_IDS + 1;
+        } while (requests.containsKey(lastPacketId));
+        Request request = new Request(reasonCode);
+        requests.put(lastPacketId, request);
+        send(packet.apply(lastPacketId));
+        request.end = written;
+        lastRequestEnd = written;
+    }
+
+    void ping() {
+        send(MqttMessage.PINGREQ);
+        lastRequestEnd = written;
+        if (pings.size() < MAX_PENDING_PINGS) {
+            pings.add(written);
+        }
+    }
+
+    /** Sends a reply that the protocol requires. Bounded, because the broker controls how many there are. */
+    void reply(MqttMessageType type, int packetId) throws IOException {
+        if (++unwrittenReplies > PACKET_IDS) {
+            throw new IOException("the broker is not reading acknowledgements");
+        }
+        send(Packets.reply(type, packetId)).addListener(write -> unwrittenReplies--);
+    }
+
+    /** Writes a packet. The flush follows the thread's pending tasks, so that many packets share a system call. */
+    ChannelFuture send(MqttMessage message) {
+        if (!flushScheduled) {
+            flushScheduled = true;
+            channel.eventLoop().execute(() -> {
+                flushScheduled = false;
+                channel.flush();
+            });
+        }
+        return channel.write(message);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object packet) throws IOException {
+        if (!(packet instanceof MqttMessage message)) {
+            ctx.fireChannelRead(packet);
+            return;
+        }
+        switch (message.fixedHeader().messageType()) {
+            case PUBACK, PUBCOMP, SUBACK, UNSUBACK -> complete(message);
+            case PUBREC -> pubrec(message);
+            case PINGRESP -> confirmed = pings.isEmpty() ? confirmed : Math.max(confirmed, pings.remove());
+            default -> ctx.fireChannelRead(packet);
+        }
+    }
+
+    private void pubrec(MqttMessage message) throws IOException {
+        if (Packets.reasonCode(message) >= ReasonCodes.FIRST_ERROR) {
+            complete(message);
+            return;
+        }
+        reply(MqttMessageType.PUBREL, Packets.packetId(message));
+        Request request = requests.get(Packets.packetId(message));
+        if (request != null) {
+            confirmed = Math.max(confirmed, request.end);
+            request.end = written;
+        }
+    }
+
+    private void complete(MqttMessage response) {
+        Request request = requests.remove(Packets.packetId(response));
+        if (request != null) {
+            confirmed = Math.max(confirmed, request.end);
+            request.reasonCode.accept(Packets.reasonCode(response));
+        }
+    }
+
+    /** Updates {@link #hasDataInTransit} and {@link #isTransferring}. */
+    void sampleProgress() {
+        long nextResponse =
+                pings.stream().filter(end -> end > confirmed).findFirst().orElse(written);
+        boolean overtaken = false;
+        for (Request request : requests.values()) {
+            if (request.end <= confirmed) {
+                overtaken = true;
+            } else {
+                nextResponse = Math.min(nextResponse, request.end);
+            }
+        }
+        long accepted = Math.min(nextResponse, written - pendingBytes());
+        inTransit = progress.sample(
+                confirmed, accepted, channel.eventLoop().ticker().nanoTime());
+        // A response to a later packet proves that the broker has the earlier one.
+        transferring = !overtaken && (inTransit || confirmed > confirmedAtLastSample);
+        confirmedAtLastSample = confirmed;
+    }
+
+    /** Partial writes are visible only in the outbound buffer; Netty's IdleStateHandler reads it too. */
+    private long pendingBytes() {
+        ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
+        return buffer == null
+                ? 0
+                : Math.max(
+                        0,
+                        buffer.totalPendingWriteBytes()
+                                - buffer.currentProgress()
+                                - (long) WRITE_OVERHEAD * buffer.size());
+    }
+
+    /** Whether a ping may be queued behind data that is still in transit. */
+    boolean hasDataInTransit() {
+        return inTransit;
+    }
+
+    /** See {@link PublishingConnection#isTransferring}. Thread-safe. */
+    boolean isTransferring() {
+        return transferring;
+    }
+}

@@ -1,0 +1,35 @@
+package dev.mqttdq.mqtt;
+
+import dev.mqttdq.message.Qos;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The subscribing role of a connection. */
+public interface SubscribingConnection extends MqttConnection {
+
+    /**
+     * Subscribes; in MQTT 5 with Retain As Published and No Local.
+     *
+     * @param identifier the Subscription Identifier, or 0 for none
+     */
+    void subscribe(String filter, int identifier, Qos qos, int retainHandling, Consumer<Suback> result);
+
+    /** @param result null if the session no longer has any of the filters, otherwise the failure */
+    void unsubscribe(List<String> filters, Consumer<@Nullable RemoteException> result);
+
+    /** Sends PUBACK (QoS 1) or PUBREC (QoS 2). Neither is ever sent automatically for a new message. */
+    void acknowledge(int packetId, Qos qos);
+
+    /** Rejects a QoS 1 message with reason code 0x80; MQTT 5 only. */
+    void refuse(int packetId);
+
+    /** Runs a task on the I/O thread, so that its packets are flushed together. */
+    void execute(Runnable task);
+
+    /** Whether every message read from the socket has been passed to the listener. */
+    boolean isCaughtUp();
+
+    /** Whether a response may be queued behind incoming data: messages arrived recently, or backpressure is applied. */
+    boolean isReceiving();
+}
