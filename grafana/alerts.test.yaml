@@ -23,8 +23,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: dq, instance: a}
             exp_annotations:
-              summary: mqtt-dq does not answer at a
-              description: See whether its process runs, and why not in the last lines of its log. The brokers keep messages for its sessions only for a time.
+              summary: mqtt-dq is down at a
+              description: Check the process and its log. Source brokers hold new messages only until their queues overflow or the sessions expire.
+              runbook: docs/operations/alerts.md#mqttdqdown
 
   - name: where nobody tells of mqtt-dq any more, not even a target that fails, that is told of
     interval: 1m
@@ -38,8 +39,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: mqtt-dq does not answer
-              description: See whether its process runs, and why not in the last lines of its log. The brokers keep messages for its sessions only for a time.
+              summary: mqtt-dq is down
+              description: Check the process and its log. Source brokers hold new messages only until their queues overflow or the sessions expire.
+              runbook: docs/operations/alerts.md#mqttdqdown
 
   - name: a volume that fills is told of hours before, one that is nearly full and stays so is not
     interval: 1m
@@ -55,8 +57,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
-              summary: The volume of a is full within four hours
-              description: Enlarge it, or find what fills it; where that is mqtt-dq, have the remotes take more. When it is full nothing is stored any more, and the local broker has to keep it.
+              summary: The volume of a will be full within four hours
+              description: Enlarge the volume or reduce the backlog. When it is full, the source broker must hold new messages.
+              runbook: docs/operations/alerts.md#mqttdqvolumefills
 
   - name: a remote that goes on refusing is told of, one that did so once or cannot be reached is not
     interval: 1m
@@ -73,8 +76,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, bridge: refused}
             exp_annotations:
-              summary: The remote of bridge refused refuses messages
-              description: The log names topic and reason. Allow its login to publish there, or take the topic out with exclude_topic. Later messages of these topics wait.
+              summary: The remote of bridge refused is rejecting messages
+              description: The affected topics are blocked, and the log names them. Allow them in the remote's ACL or add them to exclude_topic.
+              runbook: docs/operations/alerts.md#mqttdqremoterefuses
 
   - name: a message queue that fills is told of hours before where nobody consumes it
     interval: 1m
@@ -103,8 +107,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, queue: left}
             exp_annotations:
-              summary: Nobody consumes message queue left, and it is full within four hours
-              description: Start its consumers, or raise its limits. At the limit its oldest messages are dropped.
+              summary: Message queue left has no consumers and will be full within four hours
+              description: Start consumers or raise the limits. At the limit, the oldest messages are dropped.
+              runbook: docs/operations/alerts.md#mqttdqqueuefills
 
   - name: a bridge in error, disconnected or partial is told of after a while, a healthy one never
     interval: 1m
@@ -126,24 +131,27 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, bridge: broken, status: error}
             exp_annotations:
-              summary: Bridge broken cannot do its work
-              description: Read its status_reason on the page or in /stats, and mend what it names; the bridge goes on by itself. Until then the local broker keeps what is not yet stored.
+              summary: Bridge broken has failed
+              description: Fix the cause shown in the web UI or in status_reason. The bridge retries automatically.
+              runbook: docs/operations/alerts.md#mqttdqbridgeerror
       - {eval_time: 4m, alertname: MqttDqBridgeDisconnected}
       - eval_time: 6m
         alertname: MqttDqBridgeDisconnected
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, bridge: down, status: disconnected}
             exp_annotations:
-              summary: Bridge down does not reach its remote
-              description: See whether the remote runs, can be reached from here, and takes this login. Messages collect on disk meanwhile, up to queue.max_total_bytes.
+              summary: Bridge down cannot connect to its remote
+              description: Check the remote broker, the network and the credentials. Messages are queued up to queue.max_total_bytes.
+              runbook: docs/operations/alerts.md#mqttdqbridgedisconnected
       - {eval_time: 14m, alertname: MqttDqBridgePartial}
       - eval_time: 16m
         alertname: MqttDqBridgePartial
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, bridge: half, status: partial}
             exp_annotations:
-              summary: Bridge half works only in part
-              description: Read its status_reason on the page or in /stats; where it is paused, resume it.
+              summary: Bridge half is degraded
+              description: Check the cause in the web UI or in status_reason. Resume the bridge if it is paused.
+              runbook: docs/operations/alerts.md#mqttdqbridgepartial
 
   - name: a lost local subscription is told of, but not that of a disabled bridge
     interval: 1m
@@ -162,8 +170,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, bridge: lost}
             exp_annotations:
-              summary: Bridge lost takes no messages in
-              description: See whether the local broker runs and takes this login. It keeps QoS 1 and 2 messages for local.session_expiry_s.
+              summary: Bridge lost is not subscribed at its source
+              description: Check the source broker and the credentials before the session overflows or expires.
+              runbook: docs/operations/alerts.md#mqttdqlocaldisconnected
 
   - name: old messages and full partitions are told of
     interval: 1m
@@ -188,22 +197,25 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, bridge: old}
             exp_annotations:
-              summary: Messages of bridge old wait for 1h 0m 0s
-              description: The remote is away, or slower than the messages come in; then raise max_inflight or pool_size, or what the remote takes.
+              summary: The oldest message of bridge old is 1h 0m 0s old
+              description: The remote is unreachable or too slow. If it is connected, raise max_inflight or pool_size.
+              runbook: docs/operations/alerts.md#mqttdqbacklogold
       - eval_time: 10m
         alertname: MqttDqDiskHalfFull
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, bridge: full, index: "0"}
             exp_annotations:
               summary: Partition 0 of bridge full is 95% full
-              description: Have the remote take more, or raise queue.max_total_bytes where the volume has room. At 100 % the oldest messages are dropped.
+              description: Restore throughput or raise queue.max_total_bytes. At 100%, the oldest messages are dropped.
+              runbook: docs/operations/alerts.md#mqttdqdiskhalffull
       - eval_time: 10m
         alertname: MqttDqDiskAlmostFull
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, bridge: full, index: "0"}
             exp_annotations:
               summary: Partition 0 of bridge full is 95% full
-              description: Raise queue.max_total_bytes now where the volume has room, or its oldest messages are dropped.
+              description: Raise queue.max_total_bytes now, or the oldest messages will be dropped.
+              runbook: docs/operations/alerts.md#mqttdqdiskalmostfull
 
   - name: drops are told of, a purge is not
     interval: 1m
@@ -222,22 +234,25 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, bridge: quiet, reason: overflow}
             exp_annotations:
-              summary: Bridge quiet drops its oldest messages
-              description: A partition has reached queue.max_total_bytes. Raise it where the volume has room, or have the remote take more.
+              summary: Bridge quiet is dropping its oldest messages
+              description: A partition has reached queue.max_total_bytes. Raise the limit or restore throughput.
+              runbook: docs/operations/alerts.md#mqttdqoverflow
       - eval_time: 12m
         alertname: MqttDqOverflow
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, bridge: b, reason: overflow}
             exp_annotations:
-              summary: Bridge b drops its oldest messages
-              description: A partition has reached queue.max_total_bytes. Raise it where the volume has room, or have the remote take more.
+              summary: Bridge b is dropping its oldest messages
+              description: A partition has reached queue.max_total_bytes. Raise the limit or restore throughput.
+              runbook: docs/operations/alerts.md#mqttdqoverflow
       - eval_time: 12m
         alertname: MqttDqDropped
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, bridge: b, reason: expired}
             exp_annotations:
-              summary: Bridge b drops messages (expired)
-              description: The log names topic and cause in a line mqtt_dq_publish_dropped, or the damaged file where some were lost on the disk.
+              summary: Bridge b is dropping messages (expired)
+              description: Search the log for mqtt_dq_publish_dropped or for corrupt files.
+              runbook: docs/operations/alerts.md#mqttdqdropped
 
   - name: what was lost before the first scrape is told of, and so are messages that the remote does not take
     interval: 1m
@@ -256,8 +271,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, bridge: b, reason: corrupt}
             exp_annotations:
-              summary: Bridge b drops messages (corrupt)
-              description: The log names topic and cause in a line mqtt_dq_publish_dropped, or the damaged file where some were lost on the disk.
+              summary: Bridge b is dropping messages (corrupt)
+              description: Search the log for mqtt_dq_publish_dropped or for corrupt files.
+              runbook: docs/operations/alerts.md#mqttdqdropped
       - {eval_time: 20m, alertname: MqttDqDropped}
       - {eval_time: 14m, alertname: MqttDqDeadLetters}
       - eval_time: 16m
@@ -265,8 +281,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, bridge: b}
             exp_annotations:
-              summary: The remote of bridge b did not take 2 messages
-              description: Look at them under Messages of the bridge on the page; send them again when the remote takes them, or delete them.
+              summary: Bridge b has 2 dead letters
+              description: Inspect them in the web UI, fix the cause, then resend or delete them.
+              runbook: docs/operations/alerts.md#mqttdqdeadletters
 
   - name: a refused configuration and a slow disk are told of
     interval: 1m
@@ -291,15 +308,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: The configuration of a is refused; the previous one is in force
-              description: GET /status lists every problem in it. Correct the file; it is read again by itself.
+              summary: Instance a rejected its new configuration
+              description: The previous configuration is still active. Fix the problems listed by GET /status.
+              runbook: docs/operations/alerts.md#mqttdqconfigrejected
       - eval_time: 25m
         alertname: MqttDqSlowDisk
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, bridge: slow}
             exp_annotations:
-              summary: Storing takes bridge slow more than a second
-              description: Give it a faster disk, or set queue.sync = os where a power failure may cost the last seconds.
+              summary: Write latency of bridge slow exceeds one second
+              description: Use a faster disk, or set queue.sync = os if a power failure may lose the latest messages.
+              runbook: docs/operations/alerts.md#mqttdqslowdisk
   - name: of several instances the one in trouble is told of, once
     interval: 1m
     input_series:
@@ -313,8 +332,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: b, bridge: shared, status: error}
             exp_annotations:
-              summary: Bridge shared cannot do its work
-              description: Read its status_reason on the page or in /stats, and mend what it names; the bridge goes on by itself. Until then the local broker keeps what is not yet stored.
+              summary: Bridge shared has failed
+              description: Fix the cause shown in the web UI or in status_reason. The bridge retries automatically.
+              runbook: docs/operations/alerts.md#mqttdqbridgeerror
 
   - name: a message queue in trouble is told of, once and with the right words
     interval: 1m
@@ -346,22 +366,25 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, queue: lost}
             exp_annotations:
-              summary: Message queue lost takes no messages in
-              description: It is not subscribed at the local broker, or could not be opened. The broker keeps QoS 1 and 2 messages only as long as the session lives.
+              summary: Message queue lost is not subscribed at the local broker
+              description: Check the queue's problem and the broker before the session overflows or expires.
+              runbook: docs/operations/alerts.md#mqttdqqueuelocaldisconnected
       - eval_time: 6m
         alertname: MqttDqQueueProblem
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, queue: full-disk}
             exp_annotations:
-              summary: Message queue full-disk cannot do its work
-              description: The health entry queues names the problem, such as a full disk. Until it is gone the local broker keeps what is not yet stored.
+              summary: Message queue full-disk has a problem
+              description: Fix the cause shown in the web UI or in the queues health entry, such as a full disk.
+              runbook: docs/operations/alerts.md#mqttdqqueueproblem
       - eval_time: 6m
         alertname: MqttDqQueueSilent
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, queue: misunderstood}
             exp_annotations:
               summary: 2 subscribers of message queue misunderstood receive nothing
-              description: They name another topic filter than the queue has.
+              description: Their topic filter differs from the queue's. Correct or omit it in the subscription.
+              runbook: docs/operations/alerts.md#mqttdqqueuesilent
 
   - name: a message queue whose subscribers do nothing is told of, a busy one and one without subscribers are not
     interval: 1m
@@ -391,8 +414,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, queue: stalled}
             exp_annotations:
-              summary: Nobody acknowledges messages of queue stalled; the oldest waits for 30m 0s
-              description: Subscribers are there, but they hang, reject what they get, or cannot take it.
+              summary: Message queue stalled is stalled; its oldest message is 30m 0s old
+              description: Consumers are connected but acknowledge nothing. Check whether they hang, reject messages or limit the packet size.
+              runbook: docs/operations/alerts.md#mqttdqqueuestalled
 
   - name: a queue that nobody consumes is told of late
     interval: 1m
@@ -416,8 +440,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: info, instance: a, job: dq, queue: left}
             exp_annotations:
-              summary: Nobody consumes message queue left
-              description: Messages wait, until they are too old or a limit is reached.
+              summary: Message queue left has no consumers
+              description: Start a consumer before the messages expire, or delete the queue.
+              runbook: docs/operations/alerts.md#mqttdqqueuenotconsumed
 
   - name: a message queue near one of its limits and one that drops are told of
     interval: 1m
@@ -449,26 +474,30 @@ tests:
           - exp_labels: {severity: warning, instance: a, queue: many}
             exp_annotations:
               summary: Message queue many is at 95% of its limit
-              description: At 100 % its oldest messages are dropped.
+              description: Add consumers or raise the limit. At 100%, the oldest messages are dropped.
+              runbook: docs/operations/alerts.md#mqttdqqueuealmostfull
           - exp_labels: {severity: warning, instance: a, queue: large}
             exp_annotations:
               summary: Message queue large is at 95% of its limit
-              description: At 100 % its oldest messages are dropped.
+              description: Add consumers or raise the limit. At 100%, the oldest messages are dropped.
+              runbook: docs/operations/alerts.md#mqttdqqueuealmostfull
       # Lost before the first scrape, as when damaged files were opened.
       - eval_time: 4m
         alertname: MqttDqQueueDropped
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, queue: large}
             exp_annotations:
-              summary: Message queue large drops messages
-              description: A limit is reached, a message was delivered too often, its key cannot be found, or files are damaged.
+              summary: Message queue large is dropping messages
+              description: Check the log for the cause, which is a limit, max_deliveries, a missing key or a corrupt file.
+              runbook: docs/operations/alerts.md#mqttdqqueuedropped
       - eval_time: 12m
         alertname: MqttDqQueueDropped
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, queue: many}
             exp_annotations:
-              summary: Message queue many drops messages
-              description: A limit is reached, a message was delivered too often, its key cannot be found, or files are damaged.
+              summary: Message queue many is dropping messages
+              description: Check the log for the cause, which is a limit, max_deliveries, a missing key or a corrupt file.
+              runbook: docs/operations/alerts.md#mqttdqqueuedropped
 
   - name: a listener that is down, full or attacked is told of
     interval: 1m
@@ -491,19 +520,22 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
-              summary: No consumer of message queues can connect to a
-              description: The port or the SSL bundle of the listener cannot be used; the log has the cause. It is tried again every 5 s.
+              summary: The queue listener of a is down
+              description: Check the log for a port conflict or an invalid SSL bundle. The listener retries every 5 s.
+              runbook: docs/operations/alerts.md#mqttdqlistenerdown
       - eval_time: 20m
         alertname: MqttDqListenerRefusesLogins
         exp_alerts:
           - exp_labels: {severity: warning, instance: b}
             exp_annotations:
-              summary: The listener of b refuses many logins
-              description: A consumer has a wrong password and tries for ever, or somebody guesses. The log names addresses and reasons.
+              summary: The queue listener of b has many authentication failures
+              description: The log names the clients. Correct their passwords, or block brute-force attempts.
+              runbook: docs/operations/alerts.md#mqttdqlistenerrefuseslogins
       - eval_time: 20m
         alertname: MqttDqListenerFull
         exp_alerts:
           - exp_labels: {severity: warning, instance: b}
             exp_annotations:
-              summary: The listener of b takes no more connections
-              description: There are as many connections as it may have.
+              summary: The queue listener of b has reached its connection limit
+              description: Find the source of the connections, or add an instance.
+              runbook: docs/operations/alerts.md#mqttdqlistenerfull

@@ -3,7 +3,7 @@ groups:
   - name: mqtt-dq
     rules:
       - alert: MqttDqDown
-        # A target that told of mqtt-dq within the last day and does not answer now; or nobody tells of it any more.
+        # A target that reported mqtt-dq metrics within the last day is down, or no target reports them.
         expr: >-
           up == 0 and on (job, instance) last_over_time(emqx_bridge_mqtt_dq_uptime_seconds[1d])
           or absent(emqx_bridge_mqtt_dq_uptime_seconds)
@@ -12,8 +12,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: mqtt-dq does not answer{{ with $labels.instance }} at {{ . }}{{ end }}
-          description: See whether its process runs, and why not in the last lines of its log. The brokers keep messages for its sessions only for a time.
+          summary: mqtt-dq is down{{ with $labels.instance }} at {{ . }}{{ end }}
+          description: Check the process and its log. Source brokers hold new messages only until their queues overflow or the sessions expire.
+          runbook: docs/operations/alerts.md#mqttdqdown
 
       - alert: MqttDqVolumeFills
         expr: predict_linear(mqtt_dq_volume_free_bytes[1h], 4 * 3600) < 0
@@ -21,8 +22,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The volume of {{ $labels.instance }} is full within four hours
-          description: Enlarge it, or find what fills it; where that is mqtt-dq, have the remotes take more. When it is full nothing is stored any more, and the local broker has to keep it.
+          summary: The volume of {{ $labels.instance }} will be full within four hours
+          description: Enlarge the volume or reduce the backlog. When it is full, the source broker must hold new messages.
+          runbook: docs/operations/alerts.md#mqttdqvolumefills
 
       - alert: MqttDqBridgeError
         expr: emqx_bridge_mqtt_dq_bridge_status{status="error"} == 1
@@ -30,8 +32,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Bridge {{ $labels.bridge }} cannot do its work
-          description: Read its status_reason on the page or in /stats, and mend what it names; the bridge goes on by itself. Until then the local broker keeps what is not yet stored.
+          summary: Bridge {{ $labels.bridge }} has failed
+          description: Fix the cause shown in the web UI or in status_reason. The bridge retries automatically.
+          runbook: docs/operations/alerts.md#mqttdqbridgeerror
 
       - alert: MqttDqBridgeDisconnected
         expr: emqx_bridge_mqtt_dq_bridge_status{status="disconnected"} == 1
@@ -39,8 +42,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Bridge {{ $labels.bridge }} does not reach its remote
-          description: See whether the remote runs, can be reached from here, and takes this login. Messages collect on disk meanwhile, up to queue.max_total_bytes.
+          summary: Bridge {{ $labels.bridge }} cannot connect to its remote
+          description: Check the remote broker, the network and the credentials. Messages are queued up to queue.max_total_bytes.
+          runbook: docs/operations/alerts.md#mqttdqbridgedisconnected
 
       - alert: MqttDqBridgePartial
         expr: emqx_bridge_mqtt_dq_bridge_status{status="partial"} == 1
@@ -48,8 +52,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Bridge {{ $labels.bridge }} works only in part
-          description: Read its status_reason on the page or in /stats; where it is paused, resume it.
+          summary: Bridge {{ $labels.bridge }} is degraded
+          description: Check the cause in the web UI or in status_reason. Resume the bridge if it is paused.
+          runbook: docs/operations/alerts.md#mqttdqbridgepartial
 
       - alert: MqttDqLocalDisconnected
         expr: >-
@@ -59,8 +64,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Bridge {{ $labels.bridge }} takes no messages in
-          description: See whether the local broker runs and takes this login. It keeps QoS 1 and 2 messages for local.session_expiry_s.
+          summary: Bridge {{ $labels.bridge }} is not subscribed at its source
+          description: Check the source broker and the credentials before the session overflows or expires.
+          runbook: docs/operations/alerts.md#mqttdqlocaldisconnected
 
       - alert: MqttDqBacklogOld
         expr: max by (instance, bridge) (mqtt_dq_buffer_oldest_age_seconds) > 600
@@ -68,8 +74,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Messages of bridge {{ $labels.bridge }} wait for {{ $value | humanizeDuration }}
-          description: The remote is away, or slower than the messages come in; then raise max_inflight or pool_size, or what the remote takes.
+          summary: The oldest message of bridge {{ $labels.bridge }} is {{ $value | humanizeDuration }} old
+          description: The remote is unreachable or too slow. If it is connected, raise max_inflight or pool_size.
+          runbook: docs/operations/alerts.md#mqttdqbacklogold
 
       - alert: MqttDqDiskHalfFull
         expr: max by (instance, bridge, index) (mqtt_dq_buffer_disk_bytes / mqtt_dq_buffer_limit_bytes) > 0.5
@@ -78,7 +85,8 @@ groups:
           severity: warning
         annotations:
           summary: Partition {{ $labels.index }} of bridge {{ $labels.bridge }} is {{ $value | humanizePercentage }} full
-          description: Have the remote take more, or raise queue.max_total_bytes where the volume has room. At 100 % the oldest messages are dropped.
+          description: Restore throughput or raise queue.max_total_bytes. At 100%, the oldest messages are dropped.
+          runbook: docs/operations/alerts.md#mqttdqdiskhalffull
 
       - alert: MqttDqDiskAlmostFull
         expr: max by (instance, bridge, index) (mqtt_dq_buffer_disk_bytes / mqtt_dq_buffer_limit_bytes) > 0.9
@@ -87,7 +95,8 @@ groups:
           severity: critical
         annotations:
           summary: Partition {{ $labels.index }} of bridge {{ $labels.bridge }} is {{ $value | humanizePercentage }} full
-          description: Raise queue.max_total_bytes now where the volume has room, or its oldest messages are dropped.
+          description: Raise queue.max_total_bytes now, or the oldest messages will be dropped.
+          runbook: docs/operations/alerts.md#mqttdqdiskalmostfull
 
       - alert: MqttDqOverflow
         expr: |
@@ -96,19 +105,21 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Bridge {{ $labels.bridge }} drops its oldest messages
-          description: A partition has reached queue.max_total_bytes. Raise it where the volume has room, or have the remote take more.
+          summary: Bridge {{ $labels.bridge }} is dropping its oldest messages
+          description: A partition has reached queue.max_total_bytes. Raise the limit or restore throughput.
+          runbook: docs/operations/alerts.md#mqttdqoverflow
 
       - alert: MqttDqDropped
-        # The second part is for what was lost before the first scrape, as when a damaged queue was opened.
+        # The second term covers drops before the first scrape, such as corruption found at startup.
         expr: |
           sum by (instance, bridge, reason) (increase(mqtt_dq_bridge_drop_reason_total{reason!~"overflow|purged|deleted|replaced|too_old|offline|topic_interval"}[10m])) > 0
           or sum by (instance, bridge, reason) (mqtt_dq_bridge_drop_reason_total{reason!~"overflow|purged|deleted|replaced|too_old|offline|topic_interval"} unless mqtt_dq_bridge_drop_reason_total offset 10m) > 0
         labels:
           severity: warning
         annotations:
-          summary: Bridge {{ $labels.bridge }} drops messages ({{ $labels.reason }})
-          description: The log names topic and cause in a line mqtt_dq_publish_dropped, or the damaged file where some were lost on the disk.
+          summary: Bridge {{ $labels.bridge }} is dropping messages ({{ $labels.reason }})
+          description: Search the log for mqtt_dq_publish_dropped or for corrupt files.
+          runbook: docs/operations/alerts.md#mqttdqdropped
 
       - alert: MqttDqRemoteRefuses
         expr: sum by (instance, bridge) (increase(emqx_bridge_mqtt_dq_bridge_retry_reason_total{reason="reason_code"}[10m])) > 0
@@ -116,8 +127,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The remote of bridge {{ $labels.bridge }} refuses messages
-          description: The log names topic and reason. Allow its login to publish there, or take the topic out with exclude_topic. Later messages of these topics wait.
+          summary: The remote of bridge {{ $labels.bridge }} is rejecting messages
+          description: The affected topics are blocked, and the log names them. Allow them in the remote's ACL or add them to exclude_topic.
+          runbook: docs/operations/alerts.md#mqttdqremoterefuses
 
       - alert: MqttDqDeadLetters
         expr: max by (instance, bridge) (mqtt_dq_bridge_dead_letters) > 0
@@ -125,8 +137,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The remote of bridge {{ $labels.bridge }} did not take {{ $value }} messages
-          description: Look at them under Messages of the bridge on the page; send them again when the remote takes them, or delete them.
+          summary: Bridge {{ $labels.bridge }} has {{ $value }} dead letters
+          description: Inspect them in the web UI, fix the cause, then resend or delete them.
+          runbook: docs/operations/alerts.md#mqttdqdeadletters
 
       - alert: MqttDqConfigRejected
         expr: mqtt_dq_config_rejected == 1
@@ -134,8 +147,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The configuration of {{ $labels.instance }} is refused; the previous one is in force
-          description: GET /status lists every problem in it. Correct the file; it is read again by itself.
+          summary: Instance {{ $labels.instance }} rejected its new configuration
+          description: The previous configuration is still active. Fix the problems listed by GET /status.
+          runbook: docs/operations/alerts.md#mqttdqconfigrejected
 
       - alert: MqttDqSlowDisk
         expr: histogram_quantile(0.99, sum by (instance, bridge, le) (rate(mqtt_dq_enqueue_latency_seconds_bucket[10m]))) > 1
@@ -143,8 +157,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Storing takes bridge {{ $labels.bridge }} more than a second
-          description: Give it a faster disk, or set queue.sync = os where a power failure may cost the last seconds.
+          summary: Write latency of bridge {{ $labels.bridge }} exceeds one second
+          description: Use a faster disk, or set queue.sync = os if a power failure may lose the latest messages.
+          runbook: docs/operations/alerts.md#mqttdqslowdisk
 
       - alert: MqttDqQueueLocalDisconnected
         expr: mqtt_dq_queue_local_connected == 0
@@ -152,8 +167,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Message queue {{ $labels.queue }} takes no messages in
-          description: It is not subscribed at the local broker, or could not be opened. The broker keeps QoS 1 and 2 messages only as long as the session lives.
+          summary: Message queue {{ $labels.queue }} is not subscribed at the local broker
+          description: Check the queue's problem and the broker before the session overflows or expires.
+          runbook: docs/operations/alerts.md#mqttdqqueuelocaldisconnected
 
       - alert: MqttDqQueueProblem
         expr: >-
@@ -163,8 +179,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Message queue {{ $labels.queue }} cannot do its work
-          description: The health entry queues names the problem, such as a full disk. Until it is gone the local broker keeps what is not yet stored.
+          summary: Message queue {{ $labels.queue }} has a problem
+          description: Fix the cause shown in the web UI or in the queues health entry, such as a full disk.
+          runbook: docs/operations/alerts.md#mqttdqqueueproblem
 
       - alert: MqttDqQueueSilent
         expr: mqtt_dq_queue_silent > 0
@@ -173,7 +190,8 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} subscribers of message queue {{ $labels.queue }} receive nothing"
-          description: They name another topic filter than the queue has.
+          description: Their topic filter differs from the queue's. Correct or omit it in the subscription.
+          runbook: docs/operations/alerts.md#mqttdqqueuesilent
 
       - alert: MqttDqQueueStalled
         expr: >-
@@ -184,8 +202,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Nobody acknowledges messages of queue {{ $labels.queue }}; the oldest waits for {{ $value | humanizeDuration }}
-          description: Subscribers are there, but they hang, reject what they get, or cannot take it.
+          summary: Message queue {{ $labels.queue }} is stalled; its oldest message is {{ $value | humanizeDuration }} old
+          description: Consumers are connected but acknowledge nothing. Check whether they hang, reject messages or limit the packet size.
+          runbook: docs/operations/alerts.md#mqttdqqueuestalled
 
       - alert: MqttDqQueueNotConsumed
         expr: mqtt_dq_queue_subscribers == 0 and on (instance, queue) mqtt_dq_queue_messages > 0
@@ -193,8 +212,9 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: Nobody consumes message queue {{ $labels.queue }}
-          description: Messages wait, until they are too old or a limit is reached.
+          summary: Message queue {{ $labels.queue }} has no consumers
+          description: Start a consumer before the messages expire, or delete the queue.
+          runbook: docs/operations/alerts.md#mqttdqqueuenotconsumed
 
       - alert: MqttDqQueueFills
         expr: >-
@@ -207,8 +227,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Nobody consumes message queue {{ $labels.queue }}, and it is full within four hours
-          description: Start its consumers, or raise its limits. At the limit its oldest messages are dropped.
+          summary: Message queue {{ $labels.queue }} has no consumers and will be full within four hours
+          description: Start consumers or raise the limits. At the limit, the oldest messages are dropped.
+          runbook: docs/operations/alerts.md#mqttdqqueuefills
 
       - alert: MqttDqQueueAlmostFull
         expr: >-
@@ -219,7 +240,8 @@ groups:
           severity: warning
         annotations:
           summary: Message queue {{ $labels.queue }} is at {{ $value | humanizePercentage }} of its limit
-          description: At 100 % its oldest messages are dropped.
+          description: Add consumers or raise the limit. At 100%, the oldest messages are dropped.
+          runbook: docs/operations/alerts.md#mqttdqqueuealmostfull
 
       - alert: MqttDqQueueDropped
         expr: |
@@ -228,8 +250,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Message queue {{ $labels.queue }} drops messages
-          description: A limit is reached, a message was delivered too often, its key cannot be found, or files are damaged.
+          summary: Message queue {{ $labels.queue }} is dropping messages
+          description: Check the log for the cause, which is a limit, max_deliveries, a missing key or a corrupt file.
+          runbook: docs/operations/alerts.md#mqttdqqueuedropped
 
       - alert: MqttDqListenerDown
         expr: mqtt_dq_listener_problem == 1
@@ -237,8 +260,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: No consumer of message queues can connect to {{ $labels.instance }}
-          description: The port or the SSL bundle of the listener cannot be used; the log has the cause. It is tried again every 5 s.
+          summary: The queue listener of {{ $labels.instance }} is down
+          description: Check the log for a port conflict or an invalid SSL bundle. The listener retries every 5 s.
+          runbook: docs/operations/alerts.md#mqttdqlistenerdown
 
       - alert: MqttDqListenerRefusesLogins
         expr: increase(mqtt_dq_listener_refused_logins_total[10m]) > 100
@@ -246,13 +270,15 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The listener of {{ $labels.instance }} refuses many logins
-          description: A consumer has a wrong password and tries for ever, or somebody guesses. The log names addresses and reasons.
+          summary: The queue listener of {{ $labels.instance }} has many authentication failures
+          description: The log names the clients. Correct their passwords, or block brute-force attempts.
+          runbook: docs/operations/alerts.md#mqttdqlistenerrefuseslogins
 
       - alert: MqttDqListenerFull
         expr: increase(mqtt_dq_listener_refused_connections_total[10m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: The listener of {{ $labels.instance }} takes no more connections
-          description: There are as many connections as it may have.
+          summary: The queue listener of {{ $labels.instance }} has reached its connection limit
+          description: Find the source of the connections, or add an instance.
+          runbook: docs/operations/alerts.md#mqttdqlistenerfull

@@ -26,15 +26,15 @@ async function makesTheFirstBridge() {
   await page.goto(`${address}/ui/`);
   await page.locator('#first-server:focus').waitFor();
   await page.keyboard.type(remote);
-  await press(button('Test the connection'));
+  await press(button('Test connection'));
   await page.getByText('accepted; takes').waitFor();
   await reach(page.getByLabel('Topics'));
   await page.keyboard.type('devices/#');
   await look('remote-and-bridge');
-  await reach(button('Start, and send a first message'));
+  await reach(button('Create bridge and send a test message'));
   await page.keyboard.press('Enter');
-  await page.getByRole('heading', {name: 'The message has arrived'}).waitFor();
-  await page.getByText('cloud has taken it as devices/test').waitFor();
+  await page.getByRole('heading', {name: 'The remote acknowledged the message'}).waitFor();
+  await page.getByText('cloud accepted it as devices/test').waitFor();
   await look('message');
 }
 
@@ -85,7 +85,7 @@ async function replacesASecret() {
 async function triesAConnectionThatIsNotSaved() {
   await item('backup').click();
   await field('remotes.backup.server').fill('127.0.0.1:3');
-  await button('Test the connection').click();
+  await button('Test connection').click();
   await page.getByText(/Connection refused/).waitFor();
   await page.getByText(/See whether the broker listens on this port/).waitFor();
   await picture('trial');
@@ -101,10 +101,10 @@ async function undoesAChange() {
   await page.locator('.versions code', {hasText: 'PUT /config'}).first().waitFor();
   await look('versions');
   for (const number of [3, 4]) {
-    await press(version(number).getByRole('button', {name: 'Go back …'}));
+    await press(version(number).getByRole('button', {name: 'Restore …'}));
     await dialog.getByText('Rebuild').waitFor();
-    await press(dialog.getByRole('button', {name: 'Go back'}));
-    await page.getByText(`Version ${number} is in force again`).waitFor();
+    await press(dialog.getByRole('button', {name: 'Restore'}));
+    await page.getByText(`Version ${number} restored`).waitFor();
   }
   await page.getByRole('link', {name: 'Forms'}).click();
   await item('to-cloud').click();
@@ -131,11 +131,11 @@ async function noticesTheChangesOfOthers() {
   const shown = await (await page.request.get(`${api}/config`)).json();
   delete shown.bridges.laboratory;
   assert.ok((await page.request.put(`${api}/config`, {data: shown})).ok());
-  await page.getByText('Somebody else changed it.').waitFor();
+  await page.getByText('The configuration was changed elsewhere.').waitFor();
   await picture('conflict');
   await field('bridges.to-cloud.max_inflight').fill('17');
   await page.getByText(/generation/).first().waitFor();
-  await page.getByRole('button', {name: /drop my changes/}).click();
+  await page.getByRole('button', {name: /discard my changes/}).click();
   await page.getByText('No changes').waitFor();
   assert.equal(await item('laboratory').count(), 0);
   assert.equal(await field('bridges.to-cloud.max_inflight').inputValue(), '48');
@@ -152,7 +152,7 @@ try {
   assert.ok(await page.locator('.items a').count() > 200);
   await look('list');
   const {steps} = await (await sent).json();
-  assert.match(steps.at(-1).detail, /^it waits on disk, one of 1: All connector slots are disconnected/);
+  assert.match(steps.at(-1).detail, /^queued on disk in a backlog of 1: All connector slots are disconnected/);
   await refusesAtTheField();
   await showsWhatSavingDoes();
   await replacesASecret();

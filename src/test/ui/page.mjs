@@ -39,7 +39,7 @@ const states = {
   async empty() {
     await look('overview', 2);
     await page.getByRole('link', {name: /^Configuration/}).click();
-    await page.getByText('Only to look at.').waitFor();
+    await page.getByText('Read-only.').waitFor();
     assert.equal(await page.getByRole('button', {name: /Add|Review/}).count(), 0);
   },
 
@@ -47,10 +47,10 @@ const states = {
     await look('overview', 2);
     assert.equal(await page.locator('.troubles').count(), 0);
     await row('to-cloud').click();
-    await button('Last day').click();
+    await button('Last 24 hours').click();
     await page.getByText(/disconnected from .* for 3.h/).waitFor();
     await look('bridge');
-    await page.getByText('Settings in force').click();
+    await page.getByText('Active settings').click();
     assert.match(await page.locator('.settings').last().innerText(), /\*{6}/);
 
     await button('Pause').click();
@@ -82,11 +82,11 @@ const states = {
     await seeBridge('plant-south');
     assert.deepEqual(troubles, []);
     await page.route('**/bridges', route => route.abort());
-    await page.getByText('No answer from the service.').waitFor();
+    await page.getByText('The service is not responding.').waitFor();
     await picture('no-answer');
     forgive('ERR_FAILED');
     await page.unroute('**/bridges');
-    await page.getByText('No answer from the service.').waitFor({state: 'detached'});
+    await page.getByText('The service is not responding.').waitFor({state: 'detached'});
 
     // Who has cancelled the browser's question for a password is not asked again.
     let asked = 0;
@@ -121,14 +121,14 @@ const states = {
     await dialog.getByText('1,204 messages').waitFor();
     await readableUnderTheMouse(dialog.locator('.danger'));
     await picture('purge');
-    await button('Delete for good').click();
-    await page.getByText('The queue of old is deleted.').waitFor();
+    await button('Delete permanently').click();
+    await page.getByText('The queue of old was deleted.').waitFor();
   },
 
   /** All by keyboard: what became of a message, why, and again. */
   async losing() {
     await look('overview', 2);
-    assert.match(await page.locator('.troubles').innerText(), /2,800 a minute are lost/);
+    assert.match(await page.locator('.troubles').innerText(), /2,800 lost per minute/);
     assert.match(await row('plant-south').innerText(), /starting/);
     assert.equal(await page.locator('.troubles li').count(), 2);
 
@@ -144,19 +144,19 @@ const states = {
     const [download] = await Promise.all([page.waitForEvent('download'), button('Download').click()]);
     assert.equal(download.suggestedFilename(), 'to-cloud-dead.ndjson');
     assert.equal((await readFile(await download.path(), 'utf8')).trim().split('\n').length, 3);
-    await press(page.locator('.messages li').first().getByRole('button', {name: 'Send again …'}));
-    await page.getByRole('dialog', {name: 'Send 1 message again?'}).waitFor();
+    await press(page.locator('.messages li').first().getByRole('button', {name: 'Resend …'}));
+    await page.getByRole('dialog', {name: 'Resend 1 message?'}).waitFor();
     await picture('resend');
-    await press(button('Send again'));
-    await page.getByText('1 sent again.').waitFor();
+    await press(button('Resend'));
+    await page.getByText('1 resent.').waitFor();
     await page.locator('.messages li').nth(2).waitFor({state: 'detached'});
 
-    await button('Waiting').click();
+    await button('Backlog').click();
     await page.getByText('alarms/0/picture').waitFor();
     await button('Dead letters').click();
     await button('Delete all …').click();
     await page.getByRole('dialog', {name: 'Delete 2 messages?'}).waitFor();
-    await button('Delete for good').click();
+    await button('Delete permanently').click();
     await page.getByText('2 deleted.').waitFor();
   },
 
@@ -164,7 +164,7 @@ const states = {
     assert.equal(await page.locator('a.row').count(), 200);
     assert.equal(await page.locator('.troubles li').count(), 1);
     await look('overview', 2);
-    await reach(page.getByRole('button', {name: 'Waiting', exact: true}));
+    await reach(page.getByRole('button', {name: 'Backlog', exact: true}));
     await page.keyboard.press('Enter');
     assert.match(await page.locator('a.row').first().innerText(), /connection timed out/);
     await page.keyboard.press('Enter');
@@ -176,7 +176,7 @@ const states = {
   },
 
   async queues() {
-    assert.match(await page.locator('.troubles').innerText(), /queue invoices Nobody consumes it, and it is nearly full/);
+    assert.match(await page.locator('.troubles').innerText(), /queue invoices No consumers, and the queue is nearly full/);
     await picture('overview');
     await page.getByRole('link', {name: /^Queues/}).click();
     assert.match(await row('orders').innerText(), /1,200/);
@@ -198,13 +198,13 @@ const states = {
     await button('New queue …').click();
     await page.getByLabel('name', {exact: true}).fill('fresh');
     await page.getByLabel('topic_filter').fill('fresh/#/wrong');
-    await button('Make the queue').click();
+    await button('Create queue').click();
     await page.getByRole('alert').filter({hasText: 'topic_filter'}).waitFor();
     await picture('refused');
     forgive('400');
     await page.getByLabel('topic_filter').fill('fresh/#');
     await page.getByLabel('is_lastvalue').uncheck();
-    await button('Make the queue').click();
+    await button('Create queue').click();
     await heading('fresh').waitFor();
 
     await button('Edit …').click();
@@ -222,7 +222,7 @@ const states = {
 
     await button('Delete …').click();
     await dialog.getByText('0 messages').waitFor();
-    await button('Delete for good').click();
+    await button('Delete permanently').click();
     await row('orders').waitFor();
     await row('fresh.too').waitFor({state: 'detached'});
 
@@ -240,10 +240,10 @@ async function onlyLook() {
   const shown = name => guest.getByRole('button', {name});
   await guest.goto(`${address}/ui/#/bridges/to-cloud`);
   await guest.locator('.messages li summary').first().click();
-  assert.equal(await shown(/Pause|Delete|Send/).count(), 0);
+  assert.equal(await shown(/Pause|Delete|Send|Resend/).count(), 0);
   await shown('Download').waitFor();
   await guest.getByRole('link', {name: /^Queues/}).click();
-  await guest.getByRole('heading', {name: 'Message queues'}).waitFor();
+  await guest.getByRole('heading', {name: 'Message queues', exact: true}).waitFor();
   assert.equal(await shown(/New queue/).count(), 0);
   await context.close();
 }
@@ -255,11 +255,11 @@ async function readTheDescription() {
     await open(1, place);
     await page.getByRole('link', {name: 'API', exact: true}).click();
     await page.locator('summary', {hasText: '/stats/{bridge}'}).click();
-    await button('Ask').click();
+    await button('Send request').click();
     await page.locator('pre', {hasText: '"name": "to-cloud"'}).first().waitFor();
-    assert.match(await page.locator('pre[aria-label=Answer]').innerText(), /^200\n/);
+    assert.match(await page.locator('pre[aria-label=Response]').innerText(), /^200\n/);
   }
-  await page.locator('summary', {hasText: 'Makes a message queue'}).first().click();
+  await page.locator('summary', {hasText: 'Create a message queue'}).first().click();
   await page.getByText(`"name":"screws"`).waitFor();
   await look('reference');
   assert.deepEqual(troubles, []);

@@ -5,7 +5,7 @@ const BASE = location.pathname.includes('/emqx_bridge_mqtt_dq/ui/') ? '../' : '.
 /** An answer that is no success. */
 export class Refusal extends Error {
   constructor(status, {message, problems = []}) {
-    super(message ?? `The service answered ${status}`);
+    super(message ?? `The service returned HTTP ${status}`);
     this.status = status;
     /** What is wrong with a configuration: [{key, value, allowed}]. */
     this.problems = problems;
@@ -20,7 +20,7 @@ let loggedOut = false;
 
 async function answer(method, path, {body, headers} = {}) {
   if (loggedOut) {
-    throw new Refusal(401, {message: 'The service does not accept your login any more.'});
+    throw new Refusal(401, {message: 'Your credentials are no longer valid.'});
   }
   const response = await fetch(BASE + path, {
     method, body, headers: {Accept: 'application/json', ...headers}, cache: 'no-store',

@@ -98,23 +98,23 @@ function App() {
     <${Header} data=${data} page=${page} troubled=${troubled} unsaved=${config.changed} />
     ${error && html`
       <div class="banner bad" role="alert">
-        <strong>${error.status === 401 ? 'You are logged out.' : 'No answer from the service.'}</strong>
-        <span>${error.status && `${error.message} `}${answered && `Last answer at ${answered.toLocaleTimeString('en-GB')}`}</span>
+        <strong>${error.status === 401 ? 'You are logged out.' : 'The service is not responding.'}</strong>
+        <span>${error.status && `${error.message} `}${answered && `Last response at ${answered.toLocaleTimeString('en-GB')}`}</span>
         ${error.status === 401 && html`<button onClick=${() => location.reload()}>Log in</button>`}
       </div>`}
     ${data && !data.cluster.complete && html`
       <div class="banner warn" role="status">
-        <strong>Not every node answered.</strong>
+        <strong>Some nodes did not respond.</strong>
         <span>${data.cluster.failed_nodes.map(node => `${node.node}: ${node.reason}`).join(' · ')}</span>
       </div>`}
     ${data?.config.last_reload.problems.length > 0 && html`<${ConfigBanner} config=${data.config} />`}
     ${page === 'config' && data?.config.warnings && html`
       <details class="banner warn">
-        <summary>Warnings about the configuration: ${data.config.warnings.length}</summary>
+        <summary>Configuration warnings: ${data.config.warnings.length}</summary>
         <ul>${data.config.warnings.map(warning => html`<li key=${warning}>${warning}</li>`)}</ul>
       </details>`}
     <main id="main" tabindex="-1" class=${error && data ? 'stale' : ''}>
-      ${!data && !error && html`<p class="loading">Asking the service …</p>`}
+      ${!data && !error && html`<p class="loading">Loading …</p>`}
       ${data && (page === 'config'
         ? html`<${Editor} place=${place} config=${config} current=${data.config.generation} bridges=${data.bridges}
                           done=${text => setMessage({text, bad: false})} />`
@@ -137,8 +137,8 @@ function ConfigBanner({config: {generation, last_reload: {outcome, problems}}}) 
   return html`
     <div class="banner warn" role="status">
       <strong>${outcome === 'rejected'
-        ? `The changed configuration is refused; generation ${generation} stays in force.`
-        : 'Not everything could follow the new configuration.'}</strong>
+        ? `The new configuration was rejected; generation ${generation} is still active.`
+        : 'The new configuration is only partly applied.'}</strong>
       <ul>${problems.map(problem => html`<li key=${problem}><code>${problem}</code></li>`)}</ul>
     </div>`;
 }
@@ -146,7 +146,7 @@ function ConfigBanner({config: {generation, last_reload: {outcome, problems}}}) 
 function Header({data, page, troubled, unsaved}) {
   const place = (address, label, here, {length}) => html`
     <a href=${address} aria-current=${here ? 'page' : undefined}>${label}
-      ${length > 0 && html`<b title=${`${length} need somebody`}>${length}</b>`}</a>`;
+      ${length > 0 && html`<b title=${`${length} need attention`}>${length}</b>`}</a>`;
   return html`
     <header class="top">
       <a class="brand" href="#/"><${Logo} /> <span>mqtt-dq</span></a>
@@ -157,7 +157,7 @@ function Header({data, page, troubled, unsaved}) {
           <a href="api.html">API</a>
         </nav>
         <span class="spacer"></span>
-        <span class="node" title="Nodes that answered">${data.cluster.responded_nodes.join(', ')}</span>
+        <span class="node" title="Responding nodes">${data.cluster.responded_nodes.join(', ')}</span>
         <span class="uptime">up ${duration(data.uptime_seconds * 1000)}</span>
         <a class="configlink" href="#/config" aria-current=${page === 'config' ? 'page' : undefined}
            title=${`${data.config.source}, since ${new Date(data.config.since).toLocaleString()}`}>

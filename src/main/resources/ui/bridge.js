@@ -15,7 +15,7 @@ export function BridgePage({name, bridge, track, act}) {
   if (!bridge) {
     return html`
       <${Crumbs} name=${name} />
-      <p class="nothing card">There is no bridge of this name.</p>`;
+      <p class="nothing card">Bridge not found.</p>`;
   }
   return html`
     <${Crumbs} name=${name} />
@@ -29,8 +29,8 @@ export function BridgePage({name, bridge, track, act}) {
       <${Buffers} bridge=${bridge} />
       <${Connectors} bridge=${bridge} />
       <div class="pair">
-        <${Reasons} title="Dropped, by reason" reasons=${bridge.drop_by_reason} none="Nothing was dropped." />
-        <${Reasons} title="Retried, by reason" reasons=${bridge.retried_by_reason} none="Nothing had to be retried." />
+        <${Reasons} title="Drops by reason" reasons=${bridge.drop_by_reason} none="No drops." />
+        <${Reasons} title="Retries by reason" reasons=${bridge.retried_by_reason} none="No retries." />
       </div>`}
     ${settings && html`<${Settings} settings=${settings} />`}`;
 }
@@ -50,7 +50,7 @@ function useSettings(name) {
 
 function Crumbs({name}) {
   return html`
-    <nav class="crumbs" aria-label="Where you are">
+    <nav class="crumbs" aria-label="Breadcrumb">
       <a href="#/">Bridges</a> <span aria-hidden="true">/</span> <span aria-current="page">${name}</span>
     </nav>`;
 }
@@ -61,7 +61,7 @@ function Head({bridge, settings, act}) {
   const concern = ofBridge(bridge);
   const confirm = () => act(
     () => paused ? api.resume(name) : api.pause(name),
-    paused ? `${name} sends again.` : `${name} is paused.`);
+    paused ? `${name} resumed.` : `${name} is paused.`);
   return html`
     <section class=${`card head ${state(bridge)}`}>
       <div class="title">
@@ -80,8 +80,8 @@ function Head({bridge, settings, act}) {
       <${Confirm} open=${asked} title=${paused ? `Resume ${name}?` : `Pause ${name}?`}
                   action=${paused ? 'Resume' : 'Pause'} onClose=${() => setAsked(false)} onConfirm=${confirm}>
         ${paused
-          ? html`<p>It sends what has collected on disk, oldest first.</p>`
-          : html`<p>It stops sending. Messages go on collecting on disk, up to the queue's limit, until you resume
+          ? html`<p>The bridge will send its backlog, oldest first.</p>`
+          : html`<p>The bridge will stop sending. Messages are queued on disk, up to the queue's limit, until you resume
                    it or the service restarts.</p>`}
       <//>
     </section>`;
@@ -93,7 +93,7 @@ function Route({settings: {bridge, source, remote}}) {
       <b title=${source.server}>${bridge.source ?? LOCAL}</b>
       ${[bridge.filter_topic].flat().map(filter => html`<code key=${filter}>${filter}</code>`)}
       ${bridge.exclude_topic && html`
-        <span>without</span> ${[bridge.exclude_topic].flat().map(filter => html`<code key=${filter}>${filter}</code>`)}`}
+        <span>except</span> ${[bridge.exclude_topic].flat().map(filter => html`<code key=${filter}>${filter}</code>`)}`}
       <span class="arrow" aria-label="goes to">→</span>
       <b title=${remote.server}>${bridge.remote}</b>
       <code>${bridge.remote_topic}</code>
@@ -107,8 +107,8 @@ function Counters({bridge}) {
     ['Accepted', count(bridge.enqueue)],
     ['Published', count(bridge.publish)],
     ['Dropped', count(bridge.drop), bridge.drop > 0],
-    ['Waiting', count(waiting(bridge))],
-    ['Oldest waits', bridge.oldest_age_ms > 0 ? duration(bridge.oldest_age_ms) : 'none'],
+    ['Backlog', count(waiting(bridge))],
+    ['Oldest message', bridge.oldest_age_ms > 0 ? duration(bridge.oldest_age_ms) : 'none'],
     [bridge.source && bridge.source !== LOCAL ? `Source ${bridge.source}` : 'Local broker', bridge.local_connected ? 'subscribed' : 'not subscribed', !bridge.local_connected],
   ];
   return html`
@@ -131,7 +131,7 @@ function Buffers({bridge}) {
             <header><b>${buffer.index}</b><span class="state">${buffer.status}</span></header>
             <p><strong>${bytes(buffer.disk_bytes)}</strong> on disk</p>
             <${Fill} part=${buffer.disk_bytes} all=${buffer.limit_bytes}
-                     label=${`Disk used of the limit of partition ${buffer.index}`} />
+                     label=${`Disk usage of partition ${buffer.index}`} />
             <p class="muted">${buffer.oldest_age_ms > 0 && `oldest ${duration(buffer.oldest_age_ms)}`}</p>
             <${Problem} text=${buffer.problem} />
           </li>`)}
@@ -181,7 +181,7 @@ function Reasons({title, reasons, none}) {
 function Settings({settings}) {
   return html`
     <details class="card settings">
-      <summary><h2>Settings in force</h2> <span class="muted">defaults filled in, secrets masked</span></summary>
+      <summary><h2>Active settings</h2> <span class="muted">defaults filled in, secrets masked</span></summary>
       <div class="pair">
         <${Fields} title="Bridge" fields=${settings.bridge} />
         <${Fields} title=${`From ${settings.bridge.source ?? LOCAL}`} fields=${settings.source} />

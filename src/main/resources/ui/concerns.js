@@ -35,7 +35,7 @@ export function ofBridge(bridge) {
   return {
     names: [name], place: addressOf.bridge, tone, since, full, through, dead, waiting: waiting(bridge),
     lost: losing && !KEPT.includes(losing.reason) ? losing.per_minute : 0,
-    what: tone === 'filling' ? 'More comes in than the remote takes' : bridge.status_reason,
+    what: tone === 'filling' ? 'Messages arrive faster than the remote accepts them' : bridge.status_reason,
     todo: bridge.advice,
   };
 }
@@ -54,10 +54,10 @@ export function ofQueue(queue) {
   const common = {names: [name], place: addressOf.queue, waiting: stats.messages};
   return stats.problem ? {...common, tone: queue.paused ? 'partial' : 'error', what: stats.problem}
     : used >= NEARLY ? {...common, tone: 'error',
-      what: `${alone ? 'Nobody consumes it, and it' : 'It'} is ${used < 100 ? 'nearly ' : ''}full`,
+      what: `${alone ? 'No consumers, and the queue' : 'The queue'} is ${used < 100 ? 'nearly ' : ''}full`,
       share: used,
-      todo: `${alone ? `Start a client that subscribes to $queue/${name}` : 'Have its subscribers take more'}, or raise its limit; the oldest messages go next`}
-    : alone ? {...common, tone: 'partial', what: 'Nobody consumes it', calm: true}
+      todo: `${alone ? `Start a client that subscribes to $queue/${name}` : 'Add consumers'}, or raise the limit before the oldest messages are dropped`}
+    : alone ? {...common, tone: 'partial', what: 'No consumers', calm: true}
     : null;
 }
 
@@ -87,11 +87,11 @@ function together(one, other) {
 export function facts({since, waiting: queued, dead, lost, full, through, share}) {
   return [
     since && `since ${moment(since)} (${distance(since)})`,
-    queued > 0 && `${some(queued, 'message')} ${queued === 1 ? 'waits' : 'wait'}`,
+    queued > 0 && `${some(queued, 'message')} queued`,
     share && `${share} % of its limit`,
     dead > 0 && some(dead, 'dead letter'),
-    lost > 0 && `${rate(lost)} a minute are lost`,
+    lost > 0 && `${rate(lost)} lost per minute`,
     full && `full at ${moment(full)} (in ${distance(full)})`,
-    through && `through at ${moment(through)} (in ${distance(through)})`,
+    through && `drained at ${moment(through)} (in ${distance(through)})`,
   ].filter(fact => fact).join(', ');
 }

@@ -102,7 +102,7 @@ export function parse(text) {
   const isObject = value => value !== null && typeof value === 'object' && !Array.isArray(value);
   for (const section of Object.keys(SECTIONS)) {
     if (!isObject(tree?.[section]) || !Object.values(tree[section]).every(isObject)) {
-      throw new Error(`There must be an object "${section}" with an object for each ${SECTIONS[section]}.`);
+      throw new Error(`Expected an object "${section}" with an object for each ${SECTIONS[section]}.`);
     }
   }
   return tree;

@@ -27,7 +27,7 @@ export function Editor({place: [section, name], config, current, bridges, done})
     const change = await config.save();
     if (change) {
       await config.load();
-      done(`Saved: configuration ${change.generation} is in force.`);
+      done(`Saved: configuration ${change.generation} is active.`);
     }
   };
 
@@ -45,7 +45,7 @@ export function Editor({place: [section, name], config, current, bridges, done})
   });
 
   if (!base) {
-    return html`<p class="loading">${failure ?? 'Asking for the configuration …'}</p>`;
+    return html`<p class="loading">${failure ?? 'Loading the configuration …'}</p>`;
   }
   return html`
     <${Head} base=${base} section=${section} broken=${broken} />
@@ -57,15 +57,15 @@ export function Editor({place: [section, name], config, current, bridges, done})
     ${!readOnly && html`
       <div class="card savebar">
         <span role="status">
-          ${broken ?? (problems.length > 0 ? `${problems.length} to correct before it can be saved`
-            : changed ? 'Not saved yet' : 'No changes')}
+          ${broken ?? (problems.length > 0 ? `Fix ${some(problems.length, 'error')} before saving`
+            : changed ? 'Unsaved changes' : 'No changes')}
         </span>
         <span class="spacer"></span>
         <button class="plain" disabled=${!changed && broken === null}
                 onClick=${() => { setBroken(null); config.discard(); }}>Discard</button>
         <button class="primary" disabled=${blocked} onClick=${review} title="Ctrl+S">Review …</button>
       </div>`}
-    <${Confirm} open=${Boolean(plan)} title="What saving does" danger=${plan?.disabled.length > 0}
+    <${Confirm} open=${Boolean(plan)} title="Review changes" danger=${plan?.disabled.length > 0}
                 action=${plan?.disabled.length > 0 ? 'Save and purge' : 'Save'}
                 onClose=${() => setPlanned(null)} onConfirm=${save}>
       ${plan && html`<${Plan} change=${plan} bridges=${bridges} source=${base.source} />`}
@@ -88,19 +88,19 @@ function Head({base, section, broken}) {
 }
 
 function Banners({config: {base, readOnly, conflict, failure, problems, changed, load}, current}) {
-  const overtaken = conflict ?? (current > base.generation ? `Configuration ${current} is in force by now.` : null);
+  const overtaken = conflict ?? (current > base.generation ? `Configuration ${current} is now active.` : null);
   return html`
     ${readOnly && html`
-      <div class="banner warn" role="status"><strong>Only to look at.</strong> <span>${readOnly}</span></div>`}
+      <div class="banner warn" role="status"><strong>Read-only.</strong> <span>${readOnly}</span></div>`}
     ${overtaken && html`
       <div class="banner bad" role="alert">
-        <strong>Somebody else changed it.</strong> <span>${overtaken}</span>
-        <button onClick=${load}>${changed ? 'Load that, drop my changes' : 'Load it'}</button>
+        <strong>The configuration was changed elsewhere.</strong> <span>${overtaken}</span>
+        <button onClick=${load}>${changed ? 'Reload and discard my changes' : 'Reload'}</button>
       </div>`}
-    ${failure && html`<div class="banner bad" role="alert"><strong>Not done.</strong> <span>${failure}</span></div>`}
+    ${failure && html`<div class="banner bad" role="alert"><strong>Request failed.</strong> <span>${failure}</span></div>`}
     ${problems.length > 0 && html`
       <div class="banner warn" role="status">
-        <strong>It would be refused.</strong>
+        <strong>Invalid configuration.</strong>
         <ul>
           ${problems.map(problem => html`
             <li key=${problem.key}>
@@ -131,7 +131,7 @@ function TextForm({config: {tree, readOnly, edit}, broken, setBroken}) {
     <textarea class=${`card text ${broken ? 'bad' : ''}`} aria-label="The configuration as JSON" aria-invalid=${broken !== null}
               spellcheck=${false} readOnly=${readOnly !== null} onInput=${read}
               value=${isAsTyped ? typed.text : JSON.stringify(tree, null, 2)} />
-    <p class="hint">JSON. What is not here has its default; a secret that is ****** stays what it is.</p>`;
+    <p class="hint">JSON. Omitted settings use their defaults. ****** keeps the current secret.</p>`;
 }
 
 /** What the service would do, for those who decide. */
@@ -144,11 +144,11 @@ function Plan({change, bridges, source}) {
   const without = (bridges, names) => bridges.filter(name => !names.includes(name));
   const steps = [
     ['Add', without(change.added, Object.keys(change.renamed)), 'new'],
-    ['Rename', renamed.map(([name, former]) => `${former} to ${name}`), 'connects anew and takes its messages along'],
-    ['Rebuild', change.rebuilt, 'connects anew and keeps its queue'],
+    ['Rename', renamed.map(([name, former]) => `${former} to ${name}`), 'reconnects and keeps its backlog'],
+    ['Rebuild', change.rebuilt, 'reconnects and keeps its backlog'],
     ['Reconfigure', change.reconfigured, 'without reconnecting'],
     ['Remove', without(change.removed, Object.values(change.renamed)), 'the queue stays on disk, as an orphan'],
-    ['Purge the queue of', purged, 'disabled: what waits is lost'],
+    ['Purge the queue of', purged, 'disabling a bridge deletes its backlog'],
   ].filter(([, bridges]) => bridges.length > 0);
   return html`
     <ul class="plan">
@@ -159,5 +159,5 @@ function Plan({change, bridges, source}) {
       ${steps.length === 0 && html`<li>No bridge is affected.</li>`}
       ${change.notices.map(notice => html`<li key=${notice}>${notice}</li>`)}
     </ul>
-    <p>${source} is written anew: remarks in it are lost. The last ten versions stay beside it.</p>`;
+    <p>${source} will be rewritten without its comments. The last ten versions are kept.</p>`;
 }

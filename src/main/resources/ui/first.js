@@ -15,15 +15,15 @@ const NAME = {required: true, pattern: '[A-Za-z0-9_\\-]+'};
 
 /** [field, what it is called, what it means, attributes]. */
 const REMOTE = [
-  ['server', 'Address', 'The broker that is to get the messages, as broker.example.com:1883', {required: true, autofocus: true}],
-  ['remote', 'Name', 'What you call it here: letters, digits, - and _', NAME],
-  ['username', 'User', 'Nothing where it wants no login'],
-  ['password', 'Password', 'Shown to nobody after this', {type: 'password', autocomplete: 'new-password'}],
+  ['server', 'Address', 'The destination broker, such as broker.example.com:1883', {required: true, autofocus: true}],
+  ['remote', 'Name', 'A name for this remote: letters, digits, - and _', NAME],
+  ['username', 'User name', 'Leave empty for anonymous access'],
+  ['password', 'Password', 'Not shown again after saving', {type: 'password', autocomplete: 'new-password'}],
 ];
 const BRIDGE = [
-  ['filter_topic', 'Topics', 'Which messages of the local broker to forward, as devices/#', {required: true}],
-  ['remote_topic', 'Topic there', '${topic} is the topic here; site-1/${topic} puts something before it', {required: true}],
-  ['bridge', 'Name', 'What you call this bridge', NAME],
+  ['filter_topic', 'Topics', 'Topic filter at the local broker, such as devices/#', {required: true}],
+  ['remote_topic', 'Remote topic', '${topic} is the original topic; site-1/${topic} adds a prefix', {required: true}],
+  ['bridge', 'Name', 'A name for this bridge', NAME],
 ];
 
 /** A remote that is there already is the one to begin with. */
@@ -70,7 +70,7 @@ export function FirstRun() {
     }
   };
   if (!config) {
-    return html`<p class="loading">${refusal?.message ?? 'Asking for the configuration …'}</p>`;
+    return html`<p class="loading">${refusal?.message ?? 'Loading the configuration …'}</p>`;
   }
   if (config.readOnly) {
     return html`<${ByHand} why=${config.readOnly} />`;
@@ -83,26 +83,26 @@ export function FirstRun() {
   return html`
     <form class="first" onSubmit=${save}>
       <h2>Forward messages to another broker</h2>
-      <p class="muted">Everything that is published here and matches waits on disk until the other broker has it.</p>
+      <p class="muted">Matching messages are stored on disk until the remote broker acknowledges them.</p>
       ${refusal && html`<p class="banner bad" role="alert">${refusal.problems?.length > 0
         ? refusal.problems.map(({key, allowed}) => `${key} ${allowed}`).join('; ') : refusal.message}</p>`}
       <fieldset class="card">
-        <legend>1. Where to</legend>
+        <legend>1. Remote broker</legend>
         <div class="form">
           ${fields(REMOTE)}
         </div>
         <label class="switch">
           <input type="checkbox" checked=${values.tls} onChange=${event => setValues({...values, tls: event.target.checked})} />
-          TLS, with a certificate that this machine trusts
+          Use TLS and verify the certificate
         </label>
-        <button type="button" disabled=${!values.server || result?.running} onClick=${run}>Test the connection</button>
+        <button type="button" disabled=${!values.server || result?.running} onClick=${run}>Test connection</button>
         <${Steps} result=${result} />
       </fieldset>
       <fieldset class="card">
-        <legend>2. What</legend>
+        <legend>2. Bridge</legend>
         <div class="form">${fields(BRIDGE)}</div>
       </fieldset>
-      <div class="actions"><button class="primary">Start, and send a first message</button></div>
+      <div class="actions"><button class="primary">Create bridge and send a test message</button></div>
     </form>`;
 }
 
@@ -120,11 +120,11 @@ function Input({id, label, hint, attributes, value, problem, onInput}) {
 function ByHand({why}) {
   return html`
     <section class="card empty">
-      <h2>No bridge yet</h2>
-      <p>${why}. Or start the service with a file of its own, which this page then writes:</p>
+      <h2>No bridges yet</h2>
+      <p>${why}. To create bridges here, start the service with a writable configuration file:</p>
       <pre tabindex="0">${`touch bridges.conf
 java -jar mqtt-dq.jar --mqtt-dq.config-file=bridges.conf`}</pre>
-      <p>What stands in such a file; a bridge starts as soon as it is saved:</p>
+      <p>You can also edit the file directly. A bridge starts as soon as you save it:</p>
       <pre tabindex="0">${`remotes {
   cloud { server = "broker.example.com:1883" }
 }
@@ -154,14 +154,14 @@ export function FirstMessage({name, bridge}) {
   const concern = bridge && !result && ofBridge(bridge);
   return html`
     <section class="card first arrival">
-      <h1 tabindex="-1">${result?.ok ? 'The message has arrived' : result && !result.running ? 'The message has not arrived yet' : 'A first message'}</h1>
-      ${!result && !concern && html`<p class="muted" role="status">${name} connects …</p>`}
+      <h1 tabindex="-1">${result?.ok ? 'The remote acknowledged the message' : result && !result.running ? 'The message has not been delivered yet' : 'Test message'}</h1>
+      ${!result && !concern && html`<p class="muted" role="status">${name} is connecting …</p>`}
       ${concern && html`
         <div class="reason ${concern.tone}" role="status"><${Trouble} concern=${concern} /></div>
-        <p class="muted">The message is sent as soon as this is mended.</p>`}
+        <p class="muted">The test message will be sent once this is fixed.</p>`}
       <${Steps} result=${result} brief />
       <div class="actions">
-        ${concern && html`<a class="button" href=${`#/config/remotes/${bridge.remote}`}>Change the remote</a>`}
+        ${concern && html`<a class="button" href=${`#/config/remotes/${bridge.remote}`}>Edit remote</a>`}
         ${result && html`<button disabled=${result.running} onClick=${run}>Send another</button>`}
         <a class="button primary" href=${`#/bridges/${name}`}>Go to ${name}</a>
       </div>

@@ -55,7 +55,7 @@ function Lines({described, value, change}) {
   const write = texts => change(texts.length > 1 ? texts : texts[0] ?? '');
   return html`
     <textarea ...${described} rows=${lines.length + 1} autocapitalize="off" spellcheck=${false} value=${lines.join('\n')}
-              placeholder="one on each line" onInput=${event => write(event.target.value.split('\n'))}
+              placeholder="one per line" onInput=${event => write(event.target.value.split('\n'))}
               onBlur=${() => lines.includes('') && lines.length > 1 && write(lines.filter(line => line !== ''))} />`;
 }
 

@@ -55,7 +55,7 @@ function Items({chosen, base, tree, problems, readOnly, edit}) {
               <li key=${name}>
                 <a href=${address(section, name)} aria-current=${chosen === address(section, name) ? 'page' : undefined}>
                   <span class="name">${name}</span>
-                  ${troubled.has(`${section}.${name}`) ? html`<span class="pill error">to correct</span>`
+                  ${troubled.has(`${section}.${name}`) ? html`<span class="pill error">invalid</span>`
                     : !(name in base.tree[section]) ? html`<span class="pill paused">new</span>`
                     : tree[section][name] !== base.tree[section][name] && html`<span class="pill partial">changed</span>`}
                 </a>
@@ -83,7 +83,7 @@ function ItemHead({section, name, base, tree, readOnly, edit}) {
     <div class="title itemhead">
       <a class="back" href="#/config">← All</a>
       <h2>${name}</h2>
-      <span class="muted">${SECTIONS[section]} ${section === 'remotes' ? `of ${users.length} bridges`
+      <span class="muted">${SECTIONS[section]} ${section === 'remotes' ? `used by ${users.length} ${users.length === 1 ? 'bridge' : 'bridges'}`
         : `${tree.bridges[name].source || LOCAL} → ${tree.bridges[name].remote || '…'}`}</span>
       <span class="spacer"></span>
       ${!readOnly && html`
@@ -93,12 +93,12 @@ function ItemHead({section, name, base, tree, readOnly, edit}) {
     <${NameDialog} open=${asked === 'rename'} title=${`Rename ${name}`} action="Rename" start=${name} taken=${tree[section]}
                    onClose=${close} onName=${rename}>
       ${section === 'bridges'
-        ? 'It connects anew and takes its messages with it.'
-        : 'Its bridges follow. A password has to be given again.'}
+        ? 'The bridge reconnects and keeps its backlog.'
+        : 'Bridges that use this remote are updated. You must enter its password again.'}
     <//>
     <${Confirm} open=${asked === 'remove'} title=${`Remove ${name}?`} action="Remove" onClose=${close} onConfirm=${remove}>
       ${section === 'bridges'
-        ? 'Nothing happens before you save. Its queue then stays on disk, as an orphan.'
+        ? 'The bridge is removed when you save. Its queue stays on disk as an orphan.'
         : users.length > 0 ? `Still used by ${users.join(', ')}.` : 'No bridge uses it.'}
     <//>`;
 }

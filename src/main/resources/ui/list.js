@@ -49,8 +49,8 @@ export function flow(items, history, waiting, age) {
   return [
     {key: 'in', label: 'In /s', of: last('in'), show: speed, sum: true},
     {key: 'out', label: 'Out /s', of: last('out'), show: speed, sum: true},
-    {key: 'waiting', label: 'Waiting', of: waiting, show: count, sum: true},
-    {key: 'graph', label: 'Last minutes', cell: item => html`
+    {key: 'waiting', label: 'Backlog', of: waiting, show: count, sum: true},
+    {key: 'graph', label: 'Trend', cell: item => html`
       <${Sparkline} values=${history.of(item.name).queued.slice(SPARK)} top=${most} tone="queued" />`},
     {key: 'oldest', label: 'Oldest', of: age, show: millis => millis > 0 && duration(millis)},
   ];

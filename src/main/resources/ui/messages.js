@@ -3,7 +3,7 @@ import * as api from './api.js';
 import {bytes, count, moment, some, words} from './format.js';
 import {Confirm} from './parts.js';
 
-const KINDS = {waiting: 'Waiting', dead: 'Dead letters'};
+const KINDS = {waiting: 'Backlog', dead: 'Dead letters'};
 
 /**
  * What waits in a bridge or queue, and what nobody takes. Looking changes nothing.
@@ -43,19 +43,19 @@ export function Messages({place, queued, dead, act}) {
     const which = asked.id ? {id: asked.id} : {topic: found.filter};
     await act(
       () => asked.resend ? api.resend(place, which) : api.deleteMessages(place, {state, ...which}),
-      ({resent, deleted}) => asked.resend ? `${count(resent)} sent again.` : `${count(deleted)} deleted.`);
+      ({resent, deleted}) => asked.resend ? `${count(resent)} resent.` : `${count(deleted)} deleted.`);
     await load(found.filter);
   };
 
   return html`
     <details class="card settings messages" open=${open} onToggle=${event => setOpen(event.target.open)}>
       <summary><h2>Messages</h2>${' '}
-        <span class="muted">${count(queued)} waiting${dead !== null && `, ${some(dead, 'dead letter')}`}</span></summary>
+        <span class="muted">${count(queued)} queued${dead !== null && `, ${some(dead, 'dead letter')}`}</span></summary>
       <form class="filters" onSubmit=${event => {
         event.preventDefault();
         load(topic);
       }}>
-        <div class="chips" role="group" aria-label="Which messages">
+        <div class="chips" role="group" aria-label="Message state">
           ${Object.entries(KINDS).map(([kind, label]) => html`
             <button type="button" class="chip running" aria-pressed=${state === kind} onClick=${() => setState(kind)}>${label}</button>`)}
         </div>
@@ -64,25 +64,25 @@ export function Messages({place, queued, dead, act}) {
       </form>
       ${failure && html`<p class="reason" role="alert">${failure}</p>`}
       ${found && html`
-        ${found.messages.length === 0 && html`<p class="muted">None${found.cursor ? ' so far' : ''}.</p>`}
+        ${found.messages.length === 0 && html`<p class="muted">No messages${found.cursor ? ' so far' : ''}.</p>`}
         <ul>
           ${found.messages.map(message => html`
             <${Message} key=${message.id} message=${message} dead=${state === 'dead'}
                         ask=${resend => setAsked({resend, id: message.id, number: 1})} />`)}
         </ul>
         <div class="filters">
-          ${found.cursor && html`<button onClick=${() => load(found.filter, found)}>Look further</button>`}
+          ${found.cursor && html`<button onClick=${() => load(found.filter, found)}>Load more</button>`}
           ${found.messages.length > 0 && html`
-            ${state === 'dead' && html`<button class="change" onClick=${() => setAsked({resend: true})}>Send all again …</button>`}
+            ${state === 'dead' && html`<button class="change" onClick=${() => setAsked({resend: true})}>Resend all …</button>`}
             <button class="change" onClick=${() => setAsked({resend: false})}>Delete all …</button>
             <button onClick=${() => download(place, state, found.filter)}>Download</button>`}
         </div>`}
       <${Confirm} open=${asked !== null} danger=${asked && !asked.resend} onClose=${() => setAsked(null)} onConfirm=${change}
-                  title=${asked && `${asked.resend ? 'Send' : 'Delete'} ${howMany(asked, found, state === 'dead' ? dead : queued)}${asked.resend ? ' again' : ''}?`}
-                  action=${asked?.resend ? 'Send again' : 'Delete for good'}>
+                  title=${asked && `${asked.resend ? 'Resend' : 'Delete'} ${howMany(asked, found, state === 'dead' ? dead : queued)}?`}
+                  action=${asked?.resend ? 'Resend' : 'Delete permanently'}>
         ${asked?.resend
-          ? html`<p>Behind all that waits. What is still not taken comes back here.</p>`
-          : html`<p>This cannot be undone. What is under way stays, and what is refused again and again: pause first to delete that too.</p>`}
+          ? html`<p>The messages are added to the end of the queue. If delivery fails again, they return to the dead letters.</p>`
+          : html`<p>This cannot be undone. Messages in flight or being retried are kept; pause delivery first to include them.</p>`}
       <//>
     </details>`;
 }
@@ -91,7 +91,7 @@ export function Messages({place, queued, dead, act}) {
 function howMany(asked, found, all) {
   const seen = found.messages.length;
   const number = asked.number ?? (!found.cursor ? seen : found.filter === '#' && all !== null ? Math.max(seen, all) : null);
-  const which = asked.number || found.filter === '#' ? '' : ` of ${found.filter}`;
+  const which = asked.number || found.filter === '#' ? '' : ` matching ${found.filter}`;
   const many = number === null ? `${count(seen)} ${all === null ? 'or more' : `to ${count(Math.max(seen, all))}`} messages` : some(number, 'message');
   return many + which;
 }
@@ -105,12 +105,12 @@ function Message({message, dead, ask}) {
           ${dead && html`<span class="why">${words(reason)}: ${detail}</span>`}</summary>
         <pre tabindex="0">${payload || '(empty)'}${truncated && ' …'}</pre>
         <p class="muted">
-          ${encoding === 'base64' && 'No text: shown in Base64. '}
+          ${encoding === 'base64' && 'Binary payload, shown in Base64. '}
           ${dead && attempts > 0 && `${attempts} attempts. `}
           ${Object.keys(properties).length > 0 && JSON.stringify(properties)}
         </p>
         <div class="filters">
-          ${dead && html`<button class="change" onClick=${() => ask(true)}>Send again …</button>`}
+          ${dead && html`<button class="change" onClick=${() => ask(true)}>Resend …</button>`}
           <button class="change" onClick=${() => ask(false)}>Delete …</button>
         </div>
       </details>

@@ -30,7 +30,7 @@ export function Overview({data, history, concerns, view, setView, act}) {
       <${Summary} bridges=${bridges} total=${history.total} />
       <${Filters} bridges=${bridges} columns=${columns} view=${view} setView=${setView} />
       <${Way} topic=${view.search.trim()} routes=${routes} />
-      ${found.length === 0 ? html`<p class="nothing card">No bridge is called so.</p>` : html`
+      ${found.length === 0 ? html`<p class="nothing card">No matching bridges.</p>` : html`
         <${List} kind="bridge" items=${found.filter(bridge => view.state === null || state(bridge) === view.state)}
                  columns=${columns} view=${view} setView=${setView} usual=${byUrgency} row=${row} groupOf=${endOf} />`}`}
     ${orphans.length > 0 && html`<${Orphans} orphans=${orphans} act=${act} />`}`;
@@ -43,7 +43,7 @@ function columnsOf(bridges, history) {
     {key: 'disk', label: 'Disk', of: bridge => bridge.disk_bytes, show: bytes, sum: true, cell: bridge => {
       const fullest = fullestOf(bridge.buffers);
       return html`
-        <${Fill} part=${fullest.disk_bytes} all=${fullest.limit_bytes} label="Disk used of the fullest partition's limit" />
+        <${Fill} part=${fullest.disk_bytes} all=${fullest.limit_bytes} label="Disk usage of the fullest partition" />
         ${bytes(bridge.disk_bytes)}`;
     }},
     {key: 'drop', label: 'Dropped', of: bridge => bridge.drop, show: drop => drop > 0 && count(drop), tone: 'dropped', sum: true},
@@ -77,7 +77,7 @@ function Summary({bridges, total}) {
   const [taken, given, queued] = [total.in, total.out, total.queued].map(line => line.slice(SPARK));
   const fastest = top([taken, given], 1);
   return html`
-    <section class="tiles" aria-label="All bridges together">
+    <section class="tiles" aria-label="Totals">
       <${Tile} label="Bridges ok" value=${`${well}`} unit=${`of ${enabled}`}>
         <${StatusBar} bridges=${bridges} />
       <//>
@@ -87,8 +87,8 @@ function Summary({bridges, total}) {
       <${Tile} label="Out" value=${rate(total.last('out'))} unit="msg/s">
         <${Sparkline} values=${given} top=${fastest} tone="out" width=${160} />
       <//>
-      <${Tile} label="Waiting" value=${count(total.last('queued') ?? 0)}
-               unit=${oldest > 0 ? `for up to ${duration(oldest)}` : 'messages'}>
+      <${Tile} label="Backlog" value=${count(total.last('queued') ?? 0)}
+               unit=${oldest > 0 ? `oldest ${duration(oldest)}` : 'messages'}>
         <${Sparkline} values=${queued} top=${top([queued], MUCH)} tone="queued" width=${160} />
       <//>
       <${Tile} label="On disk" value=${bytes(sum('disk_bytes'))} unit=${Number.isFinite(free) ? `${bytes(free)} free` : ''} />
@@ -120,9 +120,9 @@ function Filters({bridges, columns, view, setView}) {
   const ends = new Set(bridges.map(endOf));
   return html`
     <div class="filters">
-      <input type="search" placeholder="Find a name, or where a topic goes  ( / )" aria-label="Find a bridge by name, or where a topic goes"
+      <input type="search" placeholder="Search by name or topic  ( / )" aria-label="Find a bridge by name or topic"
              value=${view.search} onInput=${event => setView({...view, search: event.target.value})} />
-      <div class="chips" role="group" aria-label="Show only bridges that are">
+      <div class="chips" role="group" aria-label="Filter by status">
         ${present.map(one => html`
           <button key=${one} class=${`chip ${one}`} aria-pressed=${view.state === one}
                   onClick=${() => setView({...view, state: view.state === one ? null : one})}>
@@ -142,13 +142,13 @@ function Orphans({orphans, act}) {
   useEffect(() => {
     setNumber(null);
     if (asked !== null) {
-      api.countOrphans(asked).then(({messages}) => setNumber(some(messages, 'message')), failure => setNumber(`a number of messages that is not known (${failure.message})`));
+      api.countOrphans(asked).then(({messages}) => setNumber(some(messages, 'message')), failure => setNumber(`an unknown number of messages (${failure.message})`));
     }
   }, [asked]);
   return html`
     <section class="card orphans">
       <h2>Orphaned queues</h2>
-      <p>On disk, but of no configured bridge. A bridge of the same name and directory takes its queue up again.</p>
+      <p>These queues belong to no configured bridge. To recover one, add a bridge with the same name and directory.</p>
       <ul>
         ${orphans.map(orphan => html`
           <li key=${orphan.directory}>
@@ -158,10 +158,10 @@ function Orphans({orphans, act}) {
             <button class="plain change" onClick=${() => setAsked(orphan.bridge)}>Delete …</button>
           </li>`)}
       </ul>
-      <${Confirm} open=${asked !== null} title=${`Delete the queue of ${asked}?`} action="Delete for good" danger
+      <${Confirm} open=${asked !== null} title=${`Delete the queue of ${asked}?`} action="Delete permanently" danger
                   onClose=${() => setAsked(null)}
-                  onConfirm=${() => act(() => api.purge(asked), `The queue of ${asked} is deleted.`)}>
-        <p>It holds <b>${number ?? '…'}</b>, which are lost. This cannot be undone.</p>
+                  onConfirm=${() => act(() => api.purge(asked), `The queue of ${asked} was deleted.`)}>
+        <p>This deletes <b>${number ?? '…'}</b>. This cannot be undone.</p>
       <//>
     </section>`;
 }

@@ -98,12 +98,12 @@ export function NameDialog({open, title, action, start = '', taken, signs = '', 
   const read = event => {
     const input = event.target;
     setName(input.value);
-    input.setCustomValidity(input.value in taken ? 'This name is taken.' : '');
+    input.setCustomValidity(input.value in taken ? 'This name is already in use.' : '');
   };
   return html`
     <${Confirm} open=${open} title=${title} action=${action} onClose=${onClose} onConfirm=${() => onName(name)}>
       <label class="named">
-        Name, of letters, digits, ${signs && `${signs} `}- and _
+        Name (letters, digits, ${signs && `${signs} `}- and _)
         <input type="text" required autofocus autocomplete="off" autocapitalize="off" spellcheck=${false}
                pattern=${`[A-Za-z0-9_${signs}\\-]+`} value=${name} onInput=${read} />
       </label>
@@ -122,7 +122,7 @@ export function ThemeButton() {
     dispatchEvent(new Event('themechange'));
   }, [theme]);
   return html`
-    <button class="plain theme" title="Colours: auto, light or dark" aria-label=${`Colours: ${theme}`}
+    <button class="plain theme" title="Theme: auto, light or dark" aria-label=${`Theme: ${theme}`}
             onClick=${() => setTheme(THEMES[(THEMES.indexOf(theme) + 1) % THEMES.length])}>
       <svg viewBox="0 0 16 16" width="15" height="15" aria-hidden="true">
         <circle cx="8" cy="8" r="6.5" fill="none" stroke="currentColor" stroke-width="1.5" />

@@ -94,20 +94,20 @@ export function Plots({name, track, load}) {
   const span = `${name}-${noted ? 'day' : 'minutes'}`;
   return html`
     <div class="filters span">
-      <div class="chips" role="group" aria-label="How far back">
-        <button class="chip running" aria-pressed=${!whole} onClick=${() => setWhole(false)}>Last minutes</button>
-        <button class="chip running" aria-pressed=${whole} onClick=${() => setWhole(true)}>Last day</button>
+      <div class="chips" role="group" aria-label="Time range">
+        <button class="chip running" aria-pressed=${!whole} onClick=${() => setWhole(false)}>Live</button>
+        <button class="chip running" aria-pressed=${whole} onClick=${() => setWhole(true)}>Last 24 hours</button>
       </div>
       ${noted && html`<${Runs} day=${day} />`}
-      ${whole && day && !noted && html`<span class="muted">The service has noted nothing yet: these are the last minutes.</span>`}
+      ${whole && day && !noted && html`<span class="muted">No history yet; showing live data.</span>`}
     </div>
     <div class="plots">
       <${Plot} key=${`${span}-rates-${losing}`} title="Throughput" time=${shown.time} format=${messagesPerSecond}
                series=${[{label: 'In', color: '--in', values: shown.in},
                          {label: 'Out', color: '--out', values: shown.out},
                          ...losing ? [{label: 'Dropped', color: '--error', values: shown.lost}] : []]} />
-      <${Plot} key=${`${span}-queue`} title="Waiting" time=${shown.time} format=${messages} least=${5}
-               series=${[{label: 'Waiting', color: '--queued', values: shown.queued}]} />
+      <${Plot} key=${`${span}-queue`} title="Backlog" time=${shown.time} format=${messages} least=${5}
+               series=${[{label: 'Backlog', color: '--queued', values: shown.queued}]} />
     </div>`;
 }
 
@@ -126,7 +126,7 @@ function Runs({day: {time, status}}) {
   const told = bad.slice(-MOST_RUNS).reverse()
     .map(({now, from, minutes}) => `${now ?? 'not running'} from ${moment(from)} for ${duration(minutes * 60_000)}`);
   return html`
-    <span class="runs">${bad.length === 0 ? 'ok all the time' : told.join('; ')}${bad.length > MOST_RUNS && `; ${bad.length - MOST_RUNS} times before`}</span>`;
+    <span class="runs">${bad.length === 0 ? 'ok throughout' : told.join('; ')}${bad.length > MOST_RUNS && `; ${bad.length - MOST_RUNS} earlier incidents`}</span>`;
 }
 
 /**

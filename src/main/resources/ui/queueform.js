@@ -8,23 +8,23 @@ const STRATEGIES = ['random', 'round_robin', 'least_inflight'];
 /** What can be set; `once` only while the queue is made, `lastvalue` only where it is a last-value queue. */
 const FIELDS = [
   {key: 'name', once: true, required: true, hint: 'Letters, digits, dot, _ and -'},
-  {key: 'topic_filter', once: true, required: true, hint: 'What the queue keeps, as devices/+/command'},
+  {key: 'topic_filter', once: true, required: true, hint: 'Topics to store, such as devices/+/command'},
   {key: 'is_lastvalue', once: true, kind: 'switch', hint: 'A new message replaces the unconsumed one with the same key'},
-  {key: 'key_expression', lastvalue: true, hint: "As message.topic or json_value(message.payload, 'id')"},
-  {key: 'priority_expression', hint: 'A number from 0 to 9, as json_value(message.payload, \'priority\'); higher first'},
-  {key: 'data_retention_period', hint: 'As 7d or 1h30m; a number counts in milliseconds'},
-  {key: 'dispatch_strategy', kind: 'choice', choices: STRATEGIES, hint: 'Who gets the next message'},
+  {key: 'key_expression', lastvalue: true, hint: "For example, message.topic or json_value(message.payload, 'id')"},
+  {key: 'priority_expression', hint: 'An expression that yields 0 to 9, such as json_value(message.payload, \'priority\'); higher first'},
+  {key: 'data_retention_period', hint: 'For example, 7d or 1h30m; a plain number means milliseconds'},
+  {key: 'dispatch_strategy', kind: 'choice', choices: STRATEGIES, hint: 'How the next consumer is chosen'},
   {key: 'topic_form', kind: 'choice', choices: ['original', 'queue'],
-    hint: 'queue: messages have a topic that matches the subscription, for clients that look for a callback by it'},
-  {key: 'limits.max_message_count', hint: 'A number, or infinity; the oldest go first'},
-  {key: 'limits.max_message_bytes', hint: 'As 100MB, or infinity'},
-  {key: 'consumer_max_inflight', hint: 'Unacknowledged messages for each subscriber'},
-  {key: 'redispatch_interval', hint: 'Wait before a rejected message is offered again; doubles up to 30 s'},
-  {key: 'ack_timeout', hint: 'What is not acknowledged for so long goes to others; 0: never'},
+    hint: 'Use queue for client libraries that select a callback by topic'},
+  {key: 'limits.max_message_count', hint: 'A number, or infinity; the oldest messages are dropped at the limit'},
+  {key: 'limits.max_message_bytes', hint: 'For example, 100MB or infinity'},
+  {key: 'consumer_max_inflight', hint: 'Maximum unacknowledged messages per consumer'},
+  {key: 'redispatch_interval', hint: 'Delay before a rejected message is retried; doubles up to 30 s'},
+  {key: 'ack_timeout', hint: 'Time until an unacknowledged message is redelivered; 0 disables the timeout'},
   {key: 'max_deliveries', hint: 'Failed attempts before a message becomes a dead letter; -1: never'},
-  {key: 'dead_letter_queue', hint: 'Queue that gets what is given up; empty: it is kept as a dead letter'},
-  {key: 'dead_letter_limits', kind: 'switch', hint: 'Keep what limits and the retention period give up as well'},
-  {key: 'dead_letter_bytes', hint: 'Most bytes of dead letters, as 64MB'},
+  {key: 'dead_letter_queue', hint: 'Queue that receives dead letters; leave empty to keep them with this queue'},
+  {key: 'dead_letter_limits', kind: 'switch', hint: 'Also dead-letter messages removed by limits or retention'},
+  {key: 'dead_letter_bytes', hint: 'Maximum total size of dead letters, such as 64MB'},
 ];
 
 /** Makes a queue, or changes what may be changed of one. */
@@ -56,7 +56,7 @@ export function QueueForm({queue, onClose, onSaved}) {
         </div>
         <div class="actions">
           <button type="button" class="plain" onClick=${() => dialog.current.close()}>Cancel</button>
-          <button class="primary">${existing ? 'Save' : 'Make the queue'}</button>
+          <button class="primary">${existing ? 'Save' : 'Create queue'}</button>
         </div>
       </form>
     </dialog>`;

@@ -25,7 +25,7 @@ export function QueuePages({name, live: {data: queues, error, refresh}, history,
     await refresh();
   };
   if (queues === null) {
-    return html`<p class="nothing card">${error?.message ?? 'Asking the service …'}</p>`;
+    return html`<p class="nothing card">${error?.message ?? 'Loading …'}</p>`;
   }
   const queue = queues.find(one => one.name === name);
   return html`
@@ -35,24 +35,24 @@ export function QueuePages({name, live: {data: queues, error, refresh}, history,
                            rename=${() => setRenaming(true)} remove=${() => setAsked(queue)} />`}
     ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} onClose=${() => setForm(null)} onSaved=${saved => {
       setForm(null);
-      change(async () => {}, `${saved} is saved.`);
+      change(async () => {}, `${saved} saved.`);
       location.hash = addressOf.queue(saved);
     }} />`}
     <${NameDialog} open=${renaming} title=${`Rename ${name}`} action="Rename" start=${name} signs="." taken=${Object.fromEntries(queues.map(one => [one.name, one]))}
                    onClose=${() => setRenaming(false)}
                    onName=${to => {
-                     change(() => api.renameQueue(name, to), `${name} is ${to} now.`);
+                     change(() => api.renameQueue(name, to), `${name} renamed to ${to}.`);
                      location.hash = addressOf.queue(to);
                    }}>
-      Its messages stay. Who subscribes to $queue/${name} goes on getting them until another queue has that name.
+      Messages are kept. Subscriptions to $queue/${name} keep working until another queue uses that name.
     <//>
-    <${Confirm} open=${asked !== null} title=${`Delete ${asked?.name}?`} action="Delete for good" danger
+    <${Confirm} open=${asked !== null} title=${`Delete ${asked?.name}?`} action="Delete permanently" danger
                 onClose=${() => setAsked(null)}
                 onConfirm=${() => {
-                  change(() => api.deleteQueue(asked.name), `${asked.name} is deleted.`);
+                  change(() => api.deleteQueue(asked.name), `${asked.name} was deleted.`);
                   location.hash = '#/queues';
                 }}>
-      <p>It holds <b>${some(asked?.stats.messages ?? 0, 'message')}</b>, which are lost. Its subscribers wait until a queue of this name exists again.</p>
+      <p>This deletes <b>${some(asked?.stats.messages ?? 0, 'message')}</b>. Subscriptions stay pending until a queue of this name exists again.</p>
     <//>`;
 }
 
@@ -65,14 +65,14 @@ function QueueList({queues, history, view, setView, add}) {
   return html`
     <h1 class="hidden" tabindex="-1">Message queues</h1>
     <div class="filters">
-      <input type="search" placeholder="Find a name, or where a topic goes  ( / )" aria-label="Find a queue by name, or where a topic goes"
+      <input type="search" placeholder="Search by name or topic  ( / )" aria-label="Find a queue by name or topic"
              value=${view.search} onInput=${event => setView({...view, search: event.target.value})} />
       <span class="spacer"></span>
       <${SortBy} columns=${columns} view=${view} setView=${setView} />
       <button class="primary change" onClick=${add}>New queue …</button>
     </div>
     <${Way} topic=${view.search.trim()} routes=${routes} />
-    ${queues.length === 0 ? html`<${Empty} />` : found.length === 0 ? html`<p class="nothing card">No queue is called so.</p>` : html`
+    ${queues.length === 0 ? html`<${Empty} />` : found.length === 0 ? html`<p class="nothing card">No matching queues.</p>` : html`
       <${List} kind="queue" items=${found} columns=${columns} view=${view} setView=${setView} usual=${byUrgency} row=${row} />`}`;
 }
 
@@ -81,7 +81,7 @@ function columnsOf(queues, history) {
     {key: 'name', label: 'Queue', of: queue => queue.name, text: true},
     ...flow(queues, history, ({stats}) => stats.messages, ({stats}) => stats.oldest_age_ms),
     {key: 'disk', label: 'Limit used', of: usedOf, cell: queue => usedOf(queue) > 0 && html`
-      <${Fill} part=${usedOf(queue)} all=${100} label="Used of its limit" />${Math.floor(usedOf(queue))} %`},
+      <${Fill} part=${usedOf(queue)} all=${100} label="Limit usage" />${Math.floor(usedOf(queue))} %`},
     {key: 'subscribers', label: 'Subscribers', of: queue => queue.stats.subscribers, show: count},
   ];
 }
@@ -99,16 +99,16 @@ function row(queue) {
 function QueuePage({name, queue, track, act, edit, rename, remove}) {
   const concern = queue && ofQueue(queue);
   return html`
-    <nav class="crumbs" aria-label="Where you are">
+    <nav class="crumbs" aria-label="Breadcrumb">
       <a href="#/queues">Queues</a> <span aria-hidden="true">/</span> <span aria-current="page">${name}</span>
     </nav>
-    ${!queue ? html`<p class="nothing card">There is no queue of this name.</p>` : html`
+    ${!queue ? html`<p class="nothing card">Queue not found.</p>` : html`
       <section class=${`card head ${toneOf(queue)}`}>
         <div class="title">
           <${StatusGlyph} status=${toneOf(queue)} />
           <h1 tabindex="-1">${name}</h1>
           <span class="pill paused">${queue.is_lastvalue ? 'last value' : 'regular'}</span>
-          ${queue.node && html`<span class="muted">at ${queue.node}</span>`}
+          ${queue.node && html`<span class="muted">owner: ${queue.node}</span>`}
           <span class="spacer"></span>
           ${queue.declared ? html`<span class="muted">declared in the configuration</span>` : html`
             <button class="change" onClick=${edit}>Edit …</button>
@@ -135,9 +135,9 @@ function QueuePage({name, queue, track, act, edit, rename, remove}) {
 
 function Figures({queue: {stats, free_bytes: free}}) {
   const figures = [
-    ['Waiting', count(stats.messages)],
+    ['Backlog', count(stats.messages)],
     ['Size', bytes(stats.bytes), false, free > 0 && `${bytes(free)} free on the volume`],
-    ['Oldest waits', stats.oldest_age_ms > 0 ? duration(stats.oldest_age_ms) : 'none'],
+    ['Oldest message', stats.oldest_age_ms > 0 ? duration(stats.oldest_age_ms) : 'none'],
     ['Subscribers', count(stats.subscribers)],
     ['In flight', count(stats.inflight)],
     ['Stored', count(stats.enqueued)],
@@ -167,12 +167,12 @@ function Consumers({queue}) {
   return html`
     <details class="card settings consumers" open=${open} onToggle=${event => setOpen(event.target.open)}>
       <summary><h2>Subscribers</h2> <span class="muted">${count(queue.stats.subscribers)}</span></summary>
-      ${found?.length === 0 && html`<p class="muted">Nobody.</p>`}
+      ${found?.length === 0 && html`<p class="muted">No subscribers.</p>`}
       ${found?.length > 0 && html`
         <dl class="fields">
           ${found.map(({clientid, inflight, oldest_ms: oldest}, place) => html`
             <div key=${`${clientid} ${place}`}><dt>${clientid}</dt>
-              <dd>${count(inflight)} in flight${oldest > 0 && `, the first for ${duration(oldest)}`}</dd></div>`)}
+              <dd>${count(inflight)} in flight${oldest > 0 && `, oldest ${duration(oldest)}`}</dd></div>`)}
         </dl>`}
     </details>`;
 }
@@ -208,8 +208,8 @@ function Settings({queue}) {
 function Empty() {
   return html`
     <section class="card empty">
-      <h2>No message queue yet</h2>
-      <p>A queue keeps what is published to its filter until a client that subscribed to $queue/ and its name has
+      <h2>No message queues yet</h2>
+      <p>A queue stores each message that matches its topic filter until a consumer has
          acknowledged it.</p>
       <pre tabindex="0">${`mosquitto_sub -V mqttv5 -p 1884 -u worker -P … -q 1 \\
   -t '$queue/orders'`}</pre>

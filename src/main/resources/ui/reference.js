@@ -62,7 +62,7 @@ function Content({api, content}) {
   return html`
     <pre tabindex="0" aria-label=${type}>${text(media.example ?? api.example(media.schema))}</pre>
     ${fields.length > 0 && html`
-      <details><summary>What the fields mean</summary>
+      <details><summary>Fields</summary>
         <dl>${fields.map(([path, said]) => html`<dt key=${path}><code>${path}</code></dt><dd>${prose(said)}</dd>`)}</dl>
       </details>`}`;
 }
@@ -97,11 +97,11 @@ function Operation({api, method, path, base, operation}) {
             <input value=${values[one.name] ?? ''} placeholder=${one.required ? '' : one.example} required=${one.required}
                    onInput=${event => setValues({...values, [one.name]: event.target.value})} />
           </label>`)}
-        ${method === 'get' && html`<button class="primary">Ask</button>`}
+        ${method === 'get' && html`<button class="primary">Send request</button>`}
       </form>
       ${parameters.length > 0 && html`<dl>${parameters.map(one => html`<dt key=${one.name}><code>${one.name}</code></dt><dd>${prose(one.description)}</dd>`)}</dl>`}
       <pre tabindex="0" aria-label="Command">curl -u ${'<user>'} ${method === 'get' ? '' : `-X ${method.toUpperCase()} `}${sent ? `-H 'Content-Type: ${body[0]}' -d '${sent}' ` : ''}'${url}'</pre>
-      ${answer && html`<section><h3>Answer</h3><pre tabindex="0" aria-label="Answer">${answer}</pre></section>`}
+      ${answer && html`<section><h3>Response</h3><pre tabindex="0" aria-label="Response">${answer}</pre></section>`}
       ${Object.entries(operation.responses).map(([status, reference]) => {
         const response = api.of(reference);
         return html`
@@ -142,7 +142,7 @@ function Reference() {
     <main>
       <h1>REST API</h1>
       ${error && html`<div class="banner bad" role="alert">${error}</div>`}
-      ${api && html`<p class="muted">${prose(api.root.info.description)} All of it in OpenAPI: <a href=${`${ROOT}${api.root.servers[0].url}/openapi.json`}>openapi.json</a></p>`}
+      ${api && html`<p class="muted">${prose(api.root.info.description)} OpenAPI document: <a href=${`${ROOT}${api.root.servers[0].url}/openapi.json`}>openapi.json</a></p>`}
       ${(api?.root.tags ?? []).map(tag => html`
         <section class="card operations" key=${tag.name}>
           <h2>${tag.name}</h2><p class="muted">${prose(tag.description)}</p>

@@ -2,7 +2,7 @@ import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {StatusGlyph} from './parts.js';
 
-const CONNECTING = {name: 'Name', tcp: 'Network', tls: 'TLS', mqtt: 'Login'};
+const CONNECTING = {name: 'DNS', tcp: 'TCP', tls: 'TLS', mqtt: 'Authentication'};
 const STEPS = {...CONNECTING, publish: 'Publish', disk: 'Disk', remote: 'Remote'};
 
 /** Something that is tried step by step: [what came of it, try it, forget it]. */
@@ -24,8 +24,8 @@ export function Steps({result, brief}) {
   const shown = result?.steps.filter(({step, ok}) => !(brief && ok && step in CONNECTING)) ?? [];
   return html`
     <div role="status">
-      ${result?.running && html`<p class="muted">Trying …</p>`}
-      ${result?.failure && html`<p class="reason error">Not tried: ${result.failure}</p>`}
+      ${result?.running && html`<p class="muted">Testing …</p>`}
+      ${result?.failure && html`<p class="reason error">Cannot run the test: ${result.failure}</p>`}
       ${shown.length > 0 && html`
         <ul class="steps">
           ${shown.map(({step, ok, millis, detail, advice}) => html`
@@ -45,14 +45,14 @@ export function Trial({name, base: {generation, source}, tree}) {
   useEffect(forget, [name]);
   return html`
     <section class="card settings trial change">
-      <h2>Try it</h2>
+      <h2>Connection test</h2>
       <form class="filters" onSubmit=${event => {
         event.preventDefault();
         run();
       }}>
-        <input type="text" placeholder="Topic to publish a test to, or none" aria-label="Topic to publish a test message to"
+        <input type="text" placeholder="Test topic (optional)" aria-label="Topic to publish a test message to"
                value=${topic} onInput=${event => setTopic(event.target.value)} />
-        <button disabled=${result?.running}>Test the connection</button>
+        <button disabled=${result?.running}>Test connection</button>
       </form>
       <${Steps} result=${result} />
     </section>`;
@@ -67,14 +67,14 @@ export function SendTest({name, filters}) {
   const [result, run] = useTrial(() => api.testBridge(name, topic.trim()));
   return html`
     <details class="card settings trial change">
-      <summary><h2>Send a test message</h2> <span class="muted">and see where it gets</span></summary>
+      <summary><h2>Send a test message</h2> <span class="muted">and trace its delivery</span></summary>
       <form class="filters" onSubmit=${event => {
         event.preventDefault();
         run();
       }}>
         <input type="text" aria-label="Topic of the test message" required value=${topic} onInput=${event => setTopic(event.target.value)} />
-        <button disabled=${result?.running}>Send it</button>
-        <span class="hint">It is published where the bridge is subscribed: others who are, get it too.</span>
+        <button disabled=${result?.running}>Send</button>
+        <span class="hint">It is published at the source broker, so other subscribers receive it too.</span>
       </form>
       <${Steps} result=${result} brief />
     </details>`;

@@ -10,8 +10,8 @@ export function Troubles({concerns}) {
   const shown = byUrgency(concerns, MOST);
   const hidden = shown.slice(MOST).flatMap(concern => concern.names).length;
   return concerns.length > 0 && html`
-    <section class="card troubles" aria-label="What needs somebody">
-      <h2>${concerns.length === 1 ? 'One needs' : `${concerns.length} need`} somebody</h2>
+    <section class="card troubles" aria-label="Needs attention">
+      <h2>${concerns.length === 1 ? '1 item needs' : `${concerns.length} items need`} attention</h2>
       <ul>
         ${shown.slice(0, MOST).map(concern => html`
           <li key=${concern.place(concern.names[0])} class=${concern.tone}><${Trouble} concern=${concern} linked /></li>`)}

@@ -31,14 +31,14 @@ export function Versions({config, bridges, plan: Plan, done}) {
     const change = await api.goBack(version, base.tag);
     await load();
     setShown(null);
-    done(`Version ${version} is in force again, as configuration ${change.generation}.`);
+    done(`Version ${version} restored as configuration ${change.generation}.`);
   });
 
   return html`
-    ${failure && html`<div class="banner bad" role="alert"><strong>Not done.</strong> <span>${failure}</span></div>`}
+    ${failure && html`<div class="banner bad" role="alert"><strong>Request failed.</strong> <span>${failure}</span></div>`}
     <section class="card settings versions">
-      <h2>Versions of the file</h2>
-      ${found.versions.length === 0 && html`<p class="muted">None yet: one is kept whenever the file is saved here.</p>`}
+      <h2>Configuration versions</h2>
+      ${found.versions.length === 0 && html`<p class="muted">No earlier versions. One is kept each time you save.</p>`}
       <ul>
         ${found.versions.map(({version, until}) => html`
           <li key=${version}>
@@ -50,33 +50,33 @@ export function Versions({config, bridges, plan: Plan, done}) {
                 Differences</button>
               ${!readOnly && html`
                 <button onClick=${() => attempt(async () => setPlanned({version, change: await api.goBack(version, base.tag, true)}))}>
-                  Go back …</button>`}
+                  Restore …</button>`}
             </div>
             ${shown?.version === version && html`<${Differences} differences=${shown.differences} />`}
           </li>`)}
       </ul>
     </section>
     <section class="card settings versions">
-      <h2>Who changed what</h2>
-      ${found.changes.length === 0 && html`<p class="muted">Nobody changed anything yet.</p>`}
+      <h2>Audit log</h2>
+      ${found.changes.length === 0 && html`<p class="muted">No changes recorded.</p>`}
       <ul>
         ${found.changes.slice(0, 100).map(({at, user, from, action}) => html`
           <li key=${at + action}><span class="muted">${moment(at)}</span> <strong>${user}</strong> <code>${action}</code>${' '}
             <span class="muted">from ${from}</span></li>`)}
       </ul>
     </section>
-    <${Confirm} open=${planned !== null} title=${`Go back to version ${planned?.version}?`} danger=${planned?.change.disabled.length > 0}
-                action="Go back" onClose=${() => setPlanned(null)} onConfirm=${() => goBack(planned.version)}>
+    <${Confirm} open=${planned !== null} title=${`Restore version ${planned?.version}?`} danger=${planned?.change.disabled.length > 0}
+                action="Restore" onClose=${() => setPlanned(null)} onConfirm=${() => goBack(planned.version)}>
       ${planned && html`<${Plan} change=${planned.change} bridges=${bridges} source=${base.source} />`}
     <//>`;
 }
 
 function Differences({differences}) {
   const text = value => value === false ? 'no' : value === true ? 'yes' : typeof value === 'string' ? value || '(empty)'
-    : typeof value === 'object' && !Array.isArray(value) ? 'there' : JSON.stringify(value);
-  return differences.length === 0 ? html`<p class="muted">None, but perhaps for secrets.</p>` : html`
+    : typeof value === 'object' && !Array.isArray(value) ? 'present' : JSON.stringify(value);
+  return differences.length === 0 ? html`<p class="muted">No differences. Secrets are not compared.</p>` : html`
     <dl class="fields">
       ${differences.map(({key, now, then}) => html`
-        <div key=${key}><dt>${key}</dt><dd><ins>${text(then)}</ins> <span class="muted">then, now</span> <del>${text(now)}</del></dd></div>`)}
+        <div key=${key}><dt>${key}</dt><dd><ins>${text(then)}</ins> <span class="muted">would replace</span> <del>${text(now)}</del></dd></div>`)}
     </dl>`;
 }

@@ -37,13 +37,13 @@ export function useWay(text, isName, bridges) {
 export function Way({topic, routes}) {
   return routes && html`
     <section class="card settings way" role="status">
-      <h2>${routes.length === 0 ? `No bridge or queue takes ${topic}` : `${topic} goes to`}</h2>
+      <h2>${routes.length === 0 ? `No bridge or queue matches ${topic}` : `${topic} is routed to`}</h2>
       <ul>
         ${routes.map(route => html`<li key=${route.bridge ?? `queue ${route.queue}`}>${route.queue ? html`
           <a href=${addressOf.queue(route.queue)}>${route.queue}</a> <code>$queue/${route.queue}</code>
           <span class="muted"> a message queue</span>` : html`
           <a href=${addressOf.bridge(route.bridge)}>${route.bridge}</a>${' '}
-          ${route.excluded_by ? html`<span class="muted">not, since it excludes ${route.excluded_by}</span>` : html`
+          ${route.excluded_by ? html`<span class="muted">excluded by ${route.excluded_by}</span>` : html`
             <code>${route.remote_topic}</code>
             <span class="muted"> at ${route.remote}${route.source === LOCAL ? '' : `, from ${route.source}`}${route.enable ? '' : ', but it is disabled'}</span>`}`}
         </li>`)}

@@ -43,7 +43,7 @@ public class ApiErrors {
             response.getOutputStream()
                     .write(body(status.name(), message).toString().getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
-            log.debug("nobody waits for the answer", e);
+            log.debug("Client disconnected before the error response was sent", e);
         }
     }
 
@@ -65,7 +65,7 @@ public class ApiErrors {
 
     @ExceptionHandler
     ResponseEntity<ObjectNode> invalid(InvalidConfigurationException invalid) {
-        return answer(invalid, "The configuration is refused as a whole; nothing was changed");
+        return answer(invalid, "Invalid configuration; nothing was changed");
     }
 
     @ExceptionHandler
@@ -95,13 +95,13 @@ public class ApiErrors {
     /** The server has found this when somebody asked for the parameters. */
     @ExceptionHandler
     ResponseEntity<ObjectNode> malformed(InvalidParameterException malformed) {
-        return answer(HttpStatus.BAD_REQUEST, "A parameter is not well-formed, or there are too many");
+        return answer(HttpStatus.BAD_REQUEST, "Malformed query parameter, or too many parameters");
     }
 
     /** A change that the disk did not take, or a queue that must not be purged. */
     @ExceptionHandler
     ResponseEntity<ObjectNode> notStored(StorageException failure) {
-        log.warn("a request failed: {}", failure.getMessage());
-        return answer(HttpStatus.SERVICE_UNAVAILABLE, "Not done: " + failure.getMessage());
+        log.warn("API request failed: {}", failure.getMessage());
+        return answer(HttpStatus.SERVICE_UNAVAILABLE, "Storage operation failed: " + failure.getMessage());
     }
 }

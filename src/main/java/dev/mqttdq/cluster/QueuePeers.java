@@ -158,7 +158,9 @@ final class QueuePeers implements Instances, AutoCloseable {
         if (!node.queues() || node.entrance() != null) {
             unheard.remove(peer);
         } else if (unheard.merge(peer, 1, Integer::sum) == MOST_UNHEARD) {
-            log.warn("{} has message queues and no listener: consumers at other instances get nothing of them", peer);
+            log.warn(
+                    "Peer {} owns message queues but its listener is closed, so they cannot be consumed; check its log",
+                    peer);
         }
     }
 
@@ -205,7 +207,7 @@ final class QueuePeers implements Instances, AutoCloseable {
     public CompletableFuture<Answer> ask(String queue, Request request) {
         List<ServerAddress> peers = view.peers();
         return peers.isEmpty()
-                ? CompletableFuture.failedFuture(new PeerException("there is no other instance"))
+                ? CompletableFuture.failedFuture(new PeerException("no cluster peers are configured"))
                 : ask(Instances.owner(queue, peers), request);
     }
 
@@ -295,10 +297,7 @@ final class QueuePeers implements Instances, AutoCloseable {
 
     private void notMade(String queue, String why) {
         notMade.warn(suppressed -> log.warn(
-                "queue {}: the instance that is to have it has not taken it yet: {}; {} more since the last line",
-                queue,
-                why,
-                suppressed));
+                "Queue {}: cannot create it at its owner: {}; {} more since the last line", queue, why, suppressed));
     }
 
     @Override

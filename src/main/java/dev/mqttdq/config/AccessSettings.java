@@ -8,22 +8,20 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * On which way a broker is reached, and files with the login.
  *
- * @param usernameFile File with the user to log in as, instead of {@code username}. It is read for each connection, without a line
- *     break at its end, and when it changes connections are renewed one after another.
- * @param passwordFile The same with the password.
- * @param transport {@code tcp}, or {@code ws} for MQTT over WebSocket; with {@code ssl.enable} that is wss.
- * @param path Where the broker has its WebSocket.
- * @param proxy Proxy to connect through, as {@code http://[user:password@]host:port} or {@code socks5://…}, special characters as
- *     {@code %40}. It looks up the name of the broker.
+ * @param usernameFile File containing the user name, instead of {@code username}. A trailing newline is ignored. A change
+ *     triggers a rolling reconnect.
+ * @param passwordFile File containing the password, handled like {@code username_file}.
+ * @param transport {@code tcp}, or {@code ws} for MQTT over WebSocket (wss with {@code ssl.enable}).
+ * @param path URL path of the broker's WebSocket endpoint.
+ * @param proxy Proxy URL: {@code http://[user:password@]host:port} or {@code socks5://…}. Percent-encode special
+ *     characters.
  */
 public record AccessSettings(
         @Nullable Path usernameFile,
         @Nullable Path passwordFile,
         @Quiet @DefaultValue("tcp") Transport transport,
 
-        @Quiet
-        @DefaultValue("/mqtt")
-        @Pattern(regexp = PATH, message = "must be the path of a URL, with a '/' before it")
+        @Quiet @DefaultValue("/mqtt") @Pattern(regexp = PATH, message = "must be a URL path starting with '/'")
         String path,
 
         @Nullable ProxyAddress proxy) {

@@ -15,35 +15,34 @@ import org.springframework.boot.context.properties.bind.Name;
  * One message queue: what it takes and how it hands it out.
  *
  * @param name its key in {@code queues.declare}, or as it was made
- * @param topicFilter Topic filter of the local messages that the queue takes. Cannot be changed.
+ * @param topicFilter Topic filter of the messages to store. Cannot be changed.
  * @param lastValue Whether a new message replaces the unconsumed one with the same key. Cannot be changed.
- * @param keyExpression How the key of a message is found; of no effect where {@code is_lastvalue} is false. Where
- *     {@code from_property} is set, the default is {@code message.from}.
- * @param priorityExpression How the priority of a message is found, as its key is: a number from 0 to 9. Higher ones come first, and
- *     those of one priority in order. Empty, or where it gives no number: 0.
- * @param retention Older messages are neither delivered nor kept.
- * @param dispatchStrategy Which of the subscribers that have room gets the next message.
- * @param topicForm Topic that subscribers get messages with: {@code original} as published, or {@code queue}, which matches the
- *     subscription to {@code $queue/…} and is for clients that look for a callback by topic.
- * @param maxMessages Most messages, or {@code infinity}; beyond, the oldest unconsumed ones are dropped.
- * @param maxMessageBytes Most bytes of messages, or {@code infinity}; beyond, the oldest unconsumed ones are dropped.
- * @param consumerMaxInflight Unacknowledged messages of this queue per subscriber, never above the client's Receive Maximum.
- * @param redispatchInterval Wait before a rejected message is offered again when nobody else can take it; doubles with each
- *     further one, up to 30 s.
- * @param ackTimeout A message that a subscriber has not acknowledged for so long goes to others. 0: it may take as long as it
- *     likes.
- * @param maxDeliveries Failed attempts before a message becomes a dead letter; -1 never. Rejections count, and the end of a
- *     subscriber for the message that it had longest.
- * @param deadLetterQueue Message queue that gets what is given up. Empty, or while that does not run: the dead letters.
- * @param deadLetterLimits Whether what {@code limits} and {@code data_retention_period} give up becomes a dead letter as well.
- * @param deadLetterBytes Most bytes of dead letters, to be sent again or deleted; the oldest go. 0 keeps none.
- * @param renamedFrom The name that this queue had before: it takes over that queue with its messages. Who subscribes to that name
- *     gets this queue's messages until another queue has it.
+ * @param keyExpression Expression for a message's key in a last-value queue. If {@code from_property} is set, the default
+ *     is {@code message.from}.
+ * @param priorityExpression Expression for a message's priority, 0 to 9. Higher priorities are dispatched first. The
+ *     default priority is 0.
+ * @param retention Messages older than this are dropped.
+ * @param dispatchStrategy How to choose among consumers with free capacity.
+ * @param topicForm Topic of deliveries: {@code original}, or {@code queue} to match the {@code $queue/…} subscription, for
+ *     clients that select a callback by topic.
+ * @param maxMessages Maximum number of messages, or {@code infinity}. At the limit, the oldest are dropped.
+ * @param maxMessageBytes Maximum total size of messages, or {@code infinity}. At the limit, the oldest are dropped.
+ * @param consumerMaxInflight Maximum unacknowledged messages per consumer, capped by its Receive Maximum.
+ * @param redispatchInterval Delay before a rejected message is retried if no other consumer is available. Doubles up to 30
+ *     s.
+ * @param ackTimeout Time after which an unacknowledged message is redelivered. 0 disables the timeout.
+ * @param maxDeliveries Failed attempts before a message is dead-lettered. -1 means unlimited.
+ * @param deadLetterQueue Queue that receives dead letters. If it is unset or unavailable, they are kept with this queue.
+ * @param deadLetterLimits Whether messages removed by {@code limits} or {@code data_retention_period} are dead-lettered.
+ * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
+ * @param renamedFrom Former name of this queue, whose messages and subscriptions it takes over.
  */
 public record MessageQueueSettings(
         String name,
 
-        @Pattern(regexp = "(?!\\$queue/|\\$q/).*", message = "must not begin with $queue/ or $q/, which mean queues")
+        @Pattern(
+                regexp = "(?!\\$queue/|\\$q/).*",
+                message = "must not begin with $queue/ or $q/, which are reserved for consumers")
         TopicFilter topicFilter,
 
         @Name("is_lastvalue") @DefaultValue("true") boolean lastValue,

@@ -15,10 +15,9 @@ import org.springframework.boot.context.properties.bind.Name;
  * Message queues: what may be changed by REST while the service runs ({@link Options}), the listener, and the queues that
  * are declared.
  *
- * @param fromProperty User property in which the local broker tells the publisher's client id ({@code message.from}). Empty: it
- *     does not.
- * @param usernameProperty User property in which the local broker tells the publisher's user name
- *     ({@code message.headers.username}). Empty: it does not.
+ * @param fromProperty User property in which the local broker passes the publisher's client ID ({@code message.from}).
+ * @param usernameProperty User property in which the local broker passes the publisher's user name
+ *     ({@code message.headers.username}).
  * @param declared by name, sorted
  */
 public record MessageQueuesSettings(
@@ -41,8 +40,7 @@ public record MessageQueuesSettings(
             return List.of();
         }
         return List.of(
-                "key_expression asks for the publisher, which no local broker tells by itself: messages are stored"
-                        + " only where queues.from_property or queues.username_property names the user property that holds it");
+                "key_expression uses the publisher's identity, which MQTT does not pass on, so messages are dropped; set queues.from_property or queues.username_property to the user property that the broker adds");
     }
 
     /** When something is on: always, never, or as soon as a queue exists. */
@@ -55,11 +53,11 @@ public record MessageQueuesSettings(
     /**
      * What {@code /queues/config} shows and sets.
      *
-     * @param enable Whether there are message queues; {@code auto} as soon as there is one.
-     * @param maxQueueCount Most queues; declared ones count.
-     * @param gcInterval How often what nobody needs any more is looked for.
-     * @param findQueueRetryInterval Taken for compatibility, without effect: a subscription to a missing queue is attached the
-     *     moment it exists.
+     * @param enable Whether message queues are enabled. {@code auto} enables them once a queue exists.
+     * @param maxQueueCount Maximum number of queues, including declared ones.
+     * @param gcInterval Interval between cleanups of deleted queues and unused sessions.
+     * @param findQueueRetryInterval Accepted for compatibility and ignored. Subscriptions attach as soon as their queue
+     *     exists.
      */
     public record Options(
             @DefaultValue("auto") Switch enable,
@@ -88,13 +86,13 @@ public record MessageQueuesSettings(
     /**
      * Where consumers connect.
      *
-     * @param enabled Whether consumers may connect; {@code auto} as soon as there is a queue.
-     * @param port TCP port; 0 takes any free one.
-     * @param wsPort TCP port for MQTT over WebSocket, at the path {@code /mqtt}; 0: none.
-     * @param allowAnonymous Whether clients may connect without a user name. The rules hold for them too.
-     * @param sslBundle Name of the SSL bundle ({@code spring.ssl.bundle.*}) with the certificate. Empty: without TLS.
-     * @param maxSessionExpiry For how long at most a client that is away keeps its subscriptions. Messages wait in the queues.
-     * @param users Hashed password of the user with this name, as in {@code {bcrypt}$2a$10$…}.
+     * @param enabled Whether consumers can connect. {@code auto} opens the port once a queue exists.
+     * @param port TCP port. 0 picks a free port.
+     * @param wsPort Port for MQTT over WebSocket at {@code /mqtt}. 0 disables it.
+     * @param allowAnonymous Whether clients can connect without a user name. ACL rules still apply.
+     * @param sslBundle Name of the SSL bundle ({@code spring.ssl.bundle.*}). Empty disables TLS.
+     * @param maxSessionExpiry Maximum time for which a disconnected client keeps its subscriptions.
+     * @param users The user's password hash, such as {@code {bcrypt}$2a$10$…}.
      * @param rules in order, the first that matches decides; what none matches is denied
      */
     public record Listener(
@@ -125,10 +123,11 @@ public record MessageQueuesSettings(
      * Allows or denies subscriptions, or publishing.
      *
      * @param allow Whether to allow or to deny. The first rule that matches decides.
-     * @param username User whom the rule concerns. Empty: everybody, anonymous ones too.
-     * @param clientId Client id that the rule concerns. Empty: every one.
-     * @param publish Whether the rule is about publishing, which is passed on to the local broker, and not about subscribing.
-     * @param topics Filters on the whole topic of the SUBSCRIBE, as {@code $queue/orders}; plain ones for auto-create and publishing.
+     * @param username User that the rule applies to. Empty matches all clients, including anonymous ones.
+     * @param clientId Client ID that the rule applies to. Empty matches all.
+     * @param publish Whether the rule applies to publishing instead of subscribing.
+     * @param topics Topic filters: the full topic such as {@code $queue/orders} for consuming, and plain filters for
+     *     auto-creation and publishing.
      */
     public record Rule(
             boolean allow,

@@ -22,12 +22,12 @@ public final class RegularFile {
             throw new NoSuchFileException(file.toString(), null, "does not exist");
         }
         if (!Files.isRegularFile(file)) {
-            throw new IOException(file + " is no regular file");
+            throw new IOException(file + " is not a regular file");
         }
         try (InputStream in = Files.newInputStream(file)) {
             byte[] content = in.readNBytes(MAX_BYTES + 1);
             if (content.length > MAX_BYTES) {
-                throw new IOException(file + " is longer than " + MAX_BYTES + " bytes");
+                throw new IOException(file + " is larger than " + MAX_BYTES + " bytes");
             }
             return content;
         }

@@ -8,13 +8,13 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * How a connection is secured.
  *
  * @param enable Whether to use TLS.
- * @param verify {@code verify_peer} checks chain, dates and host name of the broker's certificate; {@code verify_none} checks
- *     nothing.
- * @param sni Server name to send; the broker's host by default. {@code disable} sends none.
- * @param cacertfile PEM file of the authorities to trust; those of the Java runtime by default.
+ * @param verify {@code verify_peer} validates the certificate chain, validity period and host name. {@code verify_none}
+ *     validates nothing.
+ * @param sni TLS server name (SNI). Defaults to the broker's host; {@code disable} sends none.
+ * @param cacertfile PEM file of trusted CA certificates. Defaults to the JVM's trust store.
  * @param certfile PEM file of the client's certificate chain. Needs {@code ssl.keyfile}.
  * @param keyfile PEM file of the client's private key. Needs {@code ssl.certfile}.
- * @param alpn Protocol to ask for in the handshake (ALPN), where a port serves several.
+ * @param alpn ALPN protocol name to request in the TLS handshake.
  */
 public record SslSettings(
         @DefaultValue("false") boolean enable,

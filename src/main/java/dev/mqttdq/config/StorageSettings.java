@@ -8,18 +8,16 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Where and how a bridge keeps its messages.
  *
- * @param baseDir Directory of the queues; a partition lies in {@code <base_dir>/<bridge>/<index>}. Relative to the data
- *     directory.
- * @param segBytes Largest segment file of a partition. {@code queue_seg_bytes} beside {@code queue} means the same.
- * @param maxTotalBytes Most bytes of a partition on disk; beyond, its oldest messages are dropped.
- * @param deadLetterBytes Most bytes of messages that the remote does not take and that are kept, to be sent again or deleted; the
- *     oldest go beyond. 0 keeps none.
- * @param keep {@code all}, or {@code latest}: of each topic only the newest message that is not under way waits, and those that it
- *     replaces are lost ({@code replaced}).
- * @param maxAge Messages that have waited longer are lost, and not sent any more ({@code too_old}). 0 for no limit.
- * @param storeQos0 {@code false}: messages of QoS 0 that come while no connection to the remote is up are lost ({@code offline}).
- * @param sync {@code always} forces each group of messages to the device before acknowledging it; {@code os} leaves that to the
- *     system.
+ * @param baseDir Queue directory, relative to the data directory. A partition is stored in
+ *     {@code <base_dir>/<bridge>/<index>}.
+ * @param segBytes Maximum size of a segment file. Alias: {@code queue_seg_bytes}.
+ * @param maxTotalBytes Maximum size of each partition. At the limit, the oldest messages are dropped.
+ * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
+ * @param keep {@code latest} keeps only the newest queued message per topic, and counts the others as {@code replaced}.
+ * @param maxAge Messages older than this are dropped ({@code too_old}). 0 means no limit.
+ * @param storeQos0 If {@code false}, QoS 0 messages that arrive while the remote is disconnected are dropped
+ *     ({@code offline}).
+ * @param sync {@code always} fsyncs each batch before acknowledging it. {@code os} leaves flushing to the operating system.
  */
 public record StorageSettings(
         @DefaultValue("emqx_bridge_mqtt_dq") Path baseDir,

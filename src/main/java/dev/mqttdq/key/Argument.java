@@ -15,7 +15,7 @@ record Argument(Node node, int position) {
         if (node instanceof Node.Text text) {
             return text;
         }
-        throw error("one text is expected here, this is a list: take one of it with nth(1, ...)");
+        throw error("expected a string but found a list; select an element with nth(1, ...)");
     }
 
     /** The node where a list is wanted; a single text is a list of one. */
@@ -50,14 +50,14 @@ record Argument(Node node, int position) {
 
     /** The node where a text to look for is wanted. */
     Node.Text notEmpty() {
-        return text(text -> !text.isEmpty(), "the text to look for must not be empty");
+        return text(text -> !text.isEmpty(), "the search string must not be empty");
     }
 
     /** The node where a number is wanted. */
     ToIntFunction<Evaluation> number(int least) {
         Node.Text number = text(
                 text -> NUMBER.matcher(text).matches() && Integer.parseInt(text) >= least,
-                "a whole number of at least " + least + " and at most nine digits is expected");
+                "expected an integer of at least " + least + " with at most nine digits");
         return evaluation -> Integer.parseInt(number.text(evaluation));
     }
 
@@ -66,7 +66,7 @@ record Argument(Node node, int position) {
         if (node instanceof Node.Literal literal) {
             return literal.value();
         }
-        throw error(what + " is a literal");
+        throw error(what + " must be a literal");
     }
 
     KeyExpressionException error(String problem) {

@@ -106,7 +106,7 @@ final class Functions {
 
     private static void append(StringBuilder whole, CharSequence part) {
         if (whole.length() + part.length() > Evaluation.MAX_LENGTH) {
-            throw new KeyEvaluationException("a text is longer than " + Evaluation.MAX_LENGTH + " characters");
+            throw new KeyEvaluationException("a string is longer than " + Evaluation.MAX_LENGTH + " characters");
         }
         whole.append(part);
     }
@@ -152,10 +152,10 @@ final class Functions {
     }
 
     private static Node.Text hash(List<Argument> arguments) {
-        String name = arguments.get(0).literal("the name of the hash");
+        String name = arguments.get(0).literal("the hash algorithm");
         String algorithm = HASHES.get(name);
         if (algorithm == null) {
-            throw arguments.get(0).error("unknown hash '" + name + "', known are " + HASHES.keySet());
+            throw arguments.get(0).error("unknown hash '" + name + "'; supported algorithms are " + HASHES.keySet());
         }
         Node.Text text = arguments.get(1).text();
         return evaluation -> {
@@ -179,7 +179,7 @@ final class Functions {
             for (int at = whole.indexOf(between); at >= 0; at = whole.indexOf(between, from)) {
                 parts.add(whole.substring(from, at));
                 if (parts.size() == MAX_PARTS) {
-                    throw new KeyEvaluationException("a text has more than " + MAX_PARTS + " parts");
+                    throw new KeyEvaluationException("a string has more than " + MAX_PARTS + " parts");
                 }
                 from = at + between.length();
             }
@@ -195,7 +195,7 @@ final class Functions {
             int n = number.applyAsInt(evaluation);
             List<String> texts = list.texts(evaluation);
             if (n > texts.size()) {
-                throw new KeyEvaluationException("a list of " + texts.size() + " has no number " + n);
+                throw new KeyEvaluationException("a list of " + texts.size() + " has no element " + n);
             }
             return texts.get(n - 1);
         };

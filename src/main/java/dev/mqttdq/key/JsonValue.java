@@ -70,14 +70,14 @@ final class JsonValue {
 
     private static KeyExpressionException misstep(String path, int at, int column) {
         if (path.charAt(at) == '[') {
-            return new KeyExpressionException(column + at, "an index from 0 is expected in the path, as [0]");
+            return new KeyExpressionException(column + at, "expected an array index in the path, such as [0]");
         }
         if (path.charAt(at) != '.') {
             return new KeyExpressionException(column + at, "'.' or '[' is expected in the path");
         }
         boolean quoted = path.startsWith("'", at + 1) || path.startsWith("\"", at + 1);
         return new KeyExpressionException(
-                column + at + 1, quoted ? "the quote in the path is never closed" : "a name is expected in the path");
+                column + at + 1, quoted ? "unterminated quote in the path" : "a name is expected in the path");
     }
 
     private static String find(List<String> path, String document) {
@@ -90,7 +90,7 @@ final class JsonValue {
             readToEnd(json);
             return value;
         } catch (JacksonException invalid) {
-            throw new KeyEvaluationException("the text for json_value is not valid JSON within its bounds");
+            throw new KeyEvaluationException("the input of json_value is not valid JSON or exceeds the limits");
         }
     }
 
@@ -114,12 +114,12 @@ final class JsonValue {
                 json.skipChildren();
             }
         }
-        throw new KeyEvaluationException("the JSON has no '" + step + "' where json_value looks for it");
+        throw new KeyEvaluationException("the JSON has no '" + step + "' at the path given to json_value");
     }
 
     private static String value(JsonParser json) {
         if (json.currentToken() == JsonToken.VALUE_NULL) {
-            throw new KeyEvaluationException("the value that json_value finds is null");
+            throw new KeyEvaluationException("the value selected by json_value is null");
         }
         if (json.currentToken().isScalarValue()) {
             return json.getString();
@@ -136,7 +136,7 @@ final class JsonValue {
             json.nextToken();
         }
         if (json.nextToken() != null) {
-            throw new KeyEvaluationException("the text for json_value goes on after its JSON");
+            throw new KeyEvaluationException("the input of json_value has trailing content");
         }
     }
 }

@@ -89,7 +89,7 @@ final class Parser {
     /** Control characters do not go into logs as they are. */
     private static String unreadable(int codePoint) {
         if (codePoint == '\'' || codePoint == '"') {
-            return "the quote is never closed";
+            return "unterminated string";
         }
         return "unexpected character "
                 + (codePoint > ' ' && codePoint < 0x7F

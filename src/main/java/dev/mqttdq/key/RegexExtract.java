@@ -47,7 +47,7 @@ final class RegexExtract {
         try {
             pattern = Pattern.compile(written);
         } catch (PatternSyntaxException wrong) {
-            throw argument.error("not a regular expression of RE2: " + wrong.getMessage());
+            throw argument.error("invalid RE2 regular expression: " + wrong.getMessage());
         }
         if (pattern.programSize() > MAX_PROGRAM) {
             throw tooLarge(argument);
@@ -76,12 +76,12 @@ final class RegexExtract {
     }
 
     private static KeyExpressionException tooLarge(Argument argument) {
-        return argument.error("the regular expression is too large with its counts written out");
+        return argument.error("the regular expression is too large after expanding repetitions");
     }
 
     private static Matcher match(Pattern pattern, String text) {
         if (text.length() > MAX_TEXT) {
-            throw new KeyEvaluationException("a text for regex_extract is longer than " + MAX_TEXT + " characters");
+            throw new KeyEvaluationException("the input of regex_extract is longer than " + MAX_TEXT + " characters");
         }
         Matcher matcher = pattern.matcher(text);
         if (!matcher.find()) {

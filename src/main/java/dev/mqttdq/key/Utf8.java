@@ -27,7 +27,7 @@ final class Utf8 {
         try {
             return StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
         } catch (CharacterCodingException halfPair) {
-            throw new KeyEvaluationException("a text has no form in UTF-8");
+            throw new KeyEvaluationException("a string cannot be encoded as UTF-8");
         }
     }
 }

@@ -54,12 +54,12 @@ enum Variable implements Node.Text {
 
     private static Node.Text userProperty(List<Parser.Token> rest, Parser.Token first) {
         if (rest.isEmpty()) {
-            throw new KeyExpressionException(first.position(), "the user property is not named: " + USER_PROPERTY_NAME);
+            throw new KeyExpressionException(first.position(), "missing user property name: " + USER_PROPERTY_NAME);
         }
         if (rest.size() > 1) {
             throw new KeyExpressionException(
                     rest.get(1).position(),
-                    "a user property's name is one segment; quote it where it holds other than A-Z a-z 0-9 _ -");
+                    "a user property name must be one segment; quote it if it contains characters other than A-Z a-z 0-9 _ -");
         }
         String name = rest.get(0).text();
         return evaluation -> evaluation.userProperty(name);
@@ -103,7 +103,7 @@ enum Variable implements Node.Text {
 
     private String told(Evaluation evaluation, @Nullable String property) {
         if (property == null) {
-            throw new KeyEvaluationException("the local broker does not tell " + qualifiedName);
+            throw new KeyEvaluationException("the local broker does not provide " + qualifiedName);
         }
         return evaluation.userProperty(property);
     }

@@ -85,7 +85,7 @@ final class Consumer {
                 answer = subscriber.offer(delivery, roomAgain);
             }
         } catch (RuntimeException e) {
-            log.error("{} failed to take a message; this is a bug", clientId, e);
+            log.error("Cannot dispatch a message to {}; please report this bug", clientId, e);
         }
         if (answer == Answer.SENT) {
             unanswered.put(delivery.offset(), new Sent(delivery.attempt(), now));

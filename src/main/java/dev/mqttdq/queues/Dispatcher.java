@@ -152,7 +152,7 @@ final class Dispatcher {
     /** A consumer may have ended by it. The first time it keeps its place; later it holds up nothing. */
     private void lost(Consumer consumer, long offset, int attempt) {
         Entry failed = failed(consumer, offset, attempt);
-        if (givenUp(failed, consumer.clientId() + " went away with it")) {
+        if (givenUp(failed, consumer.clientId() + " disconnected without acknowledging it")) {
             return;
         }
         Failures failures = failed.failures();
@@ -320,7 +320,7 @@ final class Dispatcher {
             store.release(offset);
             return;
         }
-        if (givenUp(before, "max_deliveries is less than before")) {
+        if (givenUp(before, "max_deliveries was lowered")) {
             return;
         }
         Optional<BridgeMessage> message =

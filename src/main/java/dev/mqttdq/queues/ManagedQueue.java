@@ -147,8 +147,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     @Override
     protected CompletableFuture<PartitionQueue> open() {
         if (!context.registry().isOnDisk(definition)) {
-            throw new StorageException(
-                    StorageException.Kind.IO, "it is not started before the registry of queues can be written");
+            throw new StorageException(StorageException.Kind.IO, "cannot start until the queue registry is writable");
         }
         return context.stores().open(definition, partitionSettings(null), counters, !counted);
     }
@@ -227,14 +226,14 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     /** The worst of what is wrong. */
     private @Nullable String problem(PartitionSnapshot stored, IngressState session, int silent) {
         return Stream.of(
-                        isOpening() ? "its messages are being opened" : null,
+                        isOpening() ? "loading stored messages" : null,
                         problem(),
                         stored.problem(),
                         session.problem(),
-                        paused ? "paused: messages are stored and not handed out" : null,
+                        paused ? "paused: messages are stored but not delivered" : null,
                         silent == 0
                                 ? null
-                                : silent + " subscriptions name another filter than "
+                                : silent + " subscriptions use a filter other than "
                                         + definition.settings().topicFilter().value() + " and receive nothing")
                 .filter(Objects::nonNull)
                 .findFirst()

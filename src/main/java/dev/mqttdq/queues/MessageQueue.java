@@ -241,14 +241,14 @@ final class MessageQueue implements Running {
     @Override
     public String whyRemaining() {
         return managed.dispatched.consumers.get() == 0
-                ? "nobody consumes it"
+                ? "it has no consumers"
                 : "its consumers have not acknowledged all messages yet";
     }
 
     /** Gets what limits give up, on the partition's thread. */
     private void inherit(StoredMessage stored, DropReason reason) {
         String why = reason == DropReason.LIMIT
-                ? "the queue held more than its limits allow"
+                ? "the queue exceeded its limits"
                 : "it was older than data_retention_period";
         DeadLetter letter = new DeadLetter(
                 stored.message(), reason, 0, why, runtime.wallClock().millis());
@@ -258,8 +258,7 @@ final class MessageQueue implements Running {
     /** Keeps what consumers did not take. */
     private void giveUp(DeadLetter letter, Runnable whenKept) {
         gaveUp.warn(suppressed -> log.warn(
-                "queue {}: gave up a message to {} after {} failed attempts, the last since {}; {} more since the last"
-                        + " line",
+                "Queue {}: dead-lettered a message on topic {} after {} failed attempts (last failure: {}); {} more since the last line",
                 managed.name(),
                 Printable.of(letter.message().topic()),
                 letter.attempts(),

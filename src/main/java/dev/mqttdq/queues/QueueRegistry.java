@@ -87,7 +87,7 @@ public final class QueueRegistry {
     List<String> problems() {
         List<String> problems = new ArrayList<>(damages);
         if (unsaved != null) {
-            problems.add("The registry of queues is not up to date on disk: " + unsaved);
+            problems.add("Cannot save the queue registry: " + unsaved);
         }
         problems.addAll(conflicts);
         return problems;
@@ -100,17 +100,17 @@ public final class QueueRegistry {
         require(
                 queues.size() < options().maxQueueCount(),
                 Kind.MAX_QUEUE_COUNT_REACHED,
-                "There are %d message queues, and max_queue_count is %d"
+                "Queue limit reached: %d message queues exist and max_queue_count is %d"
                         .formatted(queues.size(), options().maxQueueCount()));
         String former = settings.renamedFrom();
         require(
                 former == null || !queues.containsKey(former),
                 Kind.BAD_REQUEST,
-                "renamed_from: there is a message queue '%s'; rename that".formatted(former));
+                "renamed_from: message queue '%s' exists; rename it instead".formatted(former));
         QueueDefinition created = new QueueDefinition(settings, ids.get(), false);
         save(created);
         log.info(
-                "queue {}: created for {}",
+                "Queue {}: created with topic filter {}",
                 created.name(),
                 settings.topicFilter().value());
         return created;
@@ -136,7 +136,7 @@ public final class QueueRegistry {
         QueueDefinition updated = new QueueDefinition(settings, present.id(), false);
         if (!updated.equals(present)) {
             save(updated);
-            log.info("queue {}: changed", updated.name());
+            log.info("Queue {}: settings updated", updated.name());
         }
         return updated;
     }
@@ -159,7 +159,7 @@ public final class QueueRegistry {
         QueueDefinition present = Objects.requireNonNull(queues.remove(name));
         QueueDefinition renamed = new QueueDefinition(present.settings().renamed(to), present.id(), present.declared());
         queues.put(to, renamed);
-        log.info("queue {}: renamed to {}", name, to);
+        log.info("Queue {}: renamed to {}", name, to);
         return renamed;
     }
 
@@ -169,7 +169,7 @@ public final class QueueRegistry {
         SortedMap<String, QueueDefinition> left = new TreeMap<>(content.queues());
         left.remove(name);
         save(new Content(left, content.options()));
-        log.warn("queue {}: deleted", name);
+        log.warn("Queue {}: deleted", name);
         return deleted;
     }
 
@@ -179,7 +179,8 @@ public final class QueueRegistry {
         require(
                 !queue.declared(),
                 Kind.BAD_REQUEST,
-                "The configuration declares this message queue: %s queues.declare.%s there".formatted(verb, name));
+                "This message queue is declared in the configuration: %s queues.declare.%s there"
+                        .formatted(verb, name));
         return queue;
     }
 
@@ -197,9 +198,9 @@ public final class QueueRegistry {
         Options own = options.equals(configured.options()) ? null : options;
         save(new Content(content.queues(), own));
         log.info(
-                "options of queues set to {}, {}",
+                "Queue options set to {}, {}",
                 options,
-                own == null ? "as the configuration has them" : "which wins over the configuration");
+                own == null ? "matching the configuration" : "overriding the configuration");
     }
 
     /**
@@ -230,18 +231,17 @@ public final class QueueRegistry {
         conflicts = unfit;
         Options own = settings.options().equals(content.options()) ? null : content.options();
         if (own != null) {
-            log.warn("options of queues set by REST win over the configuration: {}", own);
+            log.warn("Queue options set through the API override the configuration: {}", own);
         }
         content = new Content(queues, own);
         if (!store()) {
-            log.error("the registry of queues is not up to date on disk: {}", unsaved);
+            log.error("Cannot save the queue registry ({}); retrying", unsaved);
         }
     }
 
     private static QueueDefinition released(QueueDefinition queue) {
         log.warn(
-                "queue {}: no longer declared by the configuration; it stays and goes on collecting {} until somebody"
-                        + " deletes it",
+                "Queue {}: no longer declared in the configuration; it keeps storing {} until you delete it through the API",
                 queue.name(),
                 queue.settings().topicFilter().value());
         return new QueueDefinition(queue.settings(), queue.id(), false);
@@ -260,7 +260,7 @@ public final class QueueRegistry {
                                 wanted.lastValue(),
                                 own.topicFilter().value(),
                                 own.lastValue())
-                + " cannot be changed: leave it out of the configuration, delete it, and declare it again");
+                + " cannot be changed: remove the declaration, delete the queue, and declare it again");
         return own;
     }
 
@@ -272,7 +272,7 @@ public final class QueueRegistry {
                 save(content);
             }
             if (late) {
-                log.info("the registry of queues is up to date on disk again");
+                log.info("Queue registry saved after an earlier failure");
             }
             return true;
         } catch (StorageException e) {

@@ -8,21 +8,21 @@ import tools.jackson.databind.annotation.JsonNaming;
 /**
  * A queue as of now; counters count from the start of the process, and what was found on disk then counts as enqueued.
  *
- * @param messages on disk, with those in flight
- * @param bytes of these messages
- * @param bytesOnDisk of the files
- * @param oldestAgeMs age of the oldest message in milliseconds; 0 where there is none
- * @param subscribers attached subscriptions
- * @param silent subscriptions that name another filter than the queue has
- * @param inflight sent and not acknowledged
- * @param delivered times a message was sent
- * @param acked consumed
- * @param rejected times a client did not take a message
- * @param replaced ended by a newer message with the same key
- * @param expired ended by their own expiry or the queue's retention
- * @param dropped ended by a limit, {@code max_deliveries}, damage or a failed key
- * @param localConnected whether the session at the local broker is up and subscribed
- * @param problem what is wrong with the disk, the session or the filter; null where nothing is
+ * @param messages Stored messages, including those in flight
+ * @param bytes Total size of the stored messages
+ * @param bytesOnDisk Total size of the queue's files
+ * @param oldestAgeMs Age of the oldest message in milliseconds; 0 if empty
+ * @param subscribers Attached subscriptions
+ * @param silent Subscriptions whose filter differs from the queue's
+ * @param inflight Messages sent but not yet acknowledged
+ * @param delivered Deliveries, including redeliveries
+ * @param acked Messages acknowledged by consumers
+ * @param rejected Deliveries rejected by consumers
+ * @param replaced Messages replaced by a newer one with the same key
+ * @param expired Messages removed by expiry or retention
+ * @param dropped Messages removed by a limit, {@code max_deliveries}, corruption or a missing key
+ * @param localConnected Whether the queue is subscribed at the local broker
+ * @param problem The most serious storage, session or filter problem, if any
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)

@@ -72,11 +72,11 @@ final class RegistryFile {
         if (tree.get("queues") instanceof List<?> list) {
             list.forEach(stored -> read(stored, queues, found));
         } else if (found.isEmpty()) {
-            found.add("it has no list of queues");
+            found.add("missing queue list");
         }
         Options options = options(configured, tree.get("options"), found);
         if (!found.isEmpty()) {
-            damages.add("The registry of queues was damaged and is kept as " + moveAside(document) + ": "
+            damages.add("The queue registry is damaged and was saved as " + moveAside(document) + ": "
                     + String.join("; ", found));
         }
         return new Content(queues, options);
@@ -93,7 +93,7 @@ final class RegistryFile {
             }
             damages.add("it has no version");
         } catch (JacksonException e) {
-            damages.add("it is no JSON: " + e.getOriginalMessage());
+            damages.add("invalid JSON: " + e.getOriginalMessage());
         }
         return Map.of();
     }

@@ -168,8 +168,8 @@ final class Subscriptions {
 
         private Relay relay(Entrance entrance) {
             relayed++;
-            ConnectionLog changes = logs.computeIfAbsent(
-                    entrance.address(), address -> new ConnectionLog("consumers of message queues", nanoTime));
+            ConnectionLog changes =
+                    logs.computeIfAbsent(entrance.address(), address -> new ConnectionLog("Queue relay", nanoTime));
             String username = Entrance.USERNAMES + node + "/" + relayed;
             Wish wish = new Wish(topic, subscriber, Objects.requireNonNull(subscriber.capacity()));
             return new Relay(entrance, username, wish, changes, network, nanoTime);

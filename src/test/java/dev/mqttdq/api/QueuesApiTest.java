@@ -115,9 +115,9 @@ class QueuesApiTest {
                 "{\"name\": \"a/b\", \"topic_filter\": \"a\"}           | name: names must begin",
                 "{\"name\": \"a\", \"topic_filter\": \"a\", \"limits\": 3} | limits: must be a map",
                 "[]                                                     | The body must be a JSON object",
-                "{\"name\": \"a\", \"name\": \"b\"}                     | The body is no JSON",
-                "{\"name\": \"a\"                                       | The body is no JSON",
-                "''                                                     | The body is no JSON",
+                "{\"name\": \"a\", \"name\": \"b\"}                     | Invalid JSON",
+                "{\"name\": \"a\"                                       | Invalid JSON",
+                "''                                                     | Invalid JSON",
             })
     void refusesBodies(String body, String problem) throws Exception {
         HttpResponse<String> response = post("/queues", body);
@@ -176,7 +176,7 @@ class QueuesApiTest {
                         .path("warnings")
                         .path(0)
                         .asString())
-                .startsWith("key_expression asks for the publisher");
+                .startsWith("key_expression uses the publisher");
     }
 
     @Test

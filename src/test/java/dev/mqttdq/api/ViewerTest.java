@@ -39,7 +39,7 @@ class ViewerTest {
     @Test
     void seesAllButWhatIsInMessages() throws Exception {
         assertThat(viewer("GET", "/bridges").body()).contains("\"name\":\"a\"", "\"viewer\":true");
-        assertThat(viewer("GET", "/config").body()).contains("This login may only look");
+        assertThat(viewer("GET", "/config").body()).contains("This account is read-only");
         assertThat(viewer("GET", "/bridges/a/messages?payload=full").body())
                 .contains("devices/1")
                 .doesNotContain("of nobody else");

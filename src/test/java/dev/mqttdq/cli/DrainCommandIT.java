@@ -94,7 +94,7 @@ class DrainCommandIT {
 
             awaitRemains("""
                             expired
-                            queue full: 10 messages remain in /.+/message_queues/\\w+: nobody consumes it
+                            queue full: 10 messages remain in /.+/message_queues/\\w+: it has no consumers
                             queue idle: drained
                             """);
 

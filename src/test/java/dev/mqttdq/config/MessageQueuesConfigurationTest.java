@@ -359,7 +359,7 @@ class MessageQueuesConfigurationTest {
         assertThat(ConfigurationSources.hocon(queue).load().notices())
                 .singleElement()
                 .satisfies(notice ->
-                        assertThat(notice.text()).startsWith("queues.declare.a.key_expression asks for the publisher"));
+                        assertThat(notice.text()).startsWith("queues.declare.a.key_expression uses the publisher"));
         assertThat(ConfigurationSources.hocon(queue + "queues.from_property = from")
                         .load()
                         .notices())

@@ -61,9 +61,9 @@ class KeyExpressionBoundsTest {
     void doesNotMultiplyALargePayload() {
         KeyMessage large = message().payload(new byte[Evaluation.MAX_LENGTH]);
         assertNoKey(large, "hash('md5', concat(message.payload, message.payload))")
-                .withMessageContaining("a text is longer than");
+                .withMessageContaining("a string is longer than");
         assertNoKey(large, "hash('md5', replace(message.payload, substr(message.payload, 0, 1), 'ab'))")
-                .withMessageContaining("a text is longer than");
+                .withMessageContaining("a string is longer than");
     }
 
     @ParameterizedTest

@@ -68,7 +68,7 @@ class PendingSubscriptionsIT {
             publish("filtered/t", 30);
 
             heard.awaitLines(30);
-            assertThat(node.queues().counts("filtered").problem()).contains("another filter");
+            assertThat(node.queues().counts("filtered").problem()).contains("a filter other than");
             silent.ping();
 
             node.queues().delete("filtered");

@@ -120,7 +120,7 @@ class QueueRegistryTest {
         registry.create(queue("a", "t"));
 
         refusal(() -> registry.create(queue("b", "t")), Kind.MAX_QUEUE_COUNT_REACHED)
-                .hasMessage("There are 2 message queues, and max_queue_count is 2");
+                .hasMessage("Queue limit reached: 2 message queues exist and max_queue_count is 2");
     }
 
     @Test
@@ -160,7 +160,7 @@ class QueueRegistryTest {
                 .extracting(QueueDefinition::declared)
                 .isEqualTo(true);
         refusal(() -> registry.update(queue("a", "t", "max_deliveries", 3)), Kind.BAD_REQUEST)
-                .hasMessage("The configuration declares this message queue: change queues.declare.a there");
+                .hasMessage("This message queue is declared in the configuration: change queues.declare.a there");
         refusal(() -> registry.delete("a"), Kind.BAD_REQUEST).hasMessageContaining("remove queues.declare.a there");
     }
 
@@ -293,7 +293,7 @@ class QueueRegistryTest {
                 .singleElement()
                 .asString()
                 .contains("registry.json.1.damaged")
-                .contains("it is no JSON");
+                .contains("invalid JSON");
         assertThat(directory.resolve("registry.json.1.damaged")).hasContent(damaged);
         registry.create(queue("b", "t"));
         assertThat(open().all()).extracting(QueueDefinition::name).containsExactly("b", "declared");

@@ -41,7 +41,7 @@ class SlowOpeningIT {
             service.await("other", QueueStats::localConnected);
             service.create(QueueService.regular("new", "n"));
             service.queues().update(QueueService.limited("other", "o", 5));
-            assertThat(service.stats("a-slow").problem()).contains("being opened");
+            assertThat(service.stats("a-slow").problem()).contains("loading stored messages");
             assertThatThrownBy(() -> service.queues().delete("a-slow")).isInstanceOf(QueueRefusedException.class);
 
             Path pipe = Files.move(file, directory.resolve("pipe"));

@@ -70,7 +70,7 @@ class ConfigurationController {
         String tag = writer.tag();
         ConfigurationState state = configurations.current();
         Map<String, Object> tree = EffectiveConfiguration.of(state);
-        Optional.of("This login may only look")
+        Optional.of("This account is read-only")
                 .filter(onlyLooks -> SecurityConfiguration.isViewer(request))
                 .or(writer::obstacle)
                 .ifPresent(obstacle -> tree.put("read_only", obstacle));
@@ -158,7 +158,7 @@ class ConfigurationController {
         Stream<String> orphaned = operations.orphans().stream()
                 .map(OrphanQueue::bridge)
                 .filter(name -> change.diff().bridges().get(name) == Kind.ADDED)
-                .map(name -> "bridges." + name + " takes up the queue that is on disk under its name, with "
+                .map(name -> "bridges." + name + " recovers its orphaned queue with "
                         + operations.orphanedMessages(name) + " messages");
         return Stream.concat(known, orphaned);
     }

@@ -96,7 +96,7 @@ class ConnectionTestController {
                 settings,
                 user.map(BridgeSettings::protoVer).orElse(ProtocolVersion.V5),
                 user.map(BridgeSettings::clientidPrefix).orElse("mqtt-dq-"));
-        byte[] payload = "test of mqtt-dq".getBytes(StandardCharsets.UTF_8);
+        byte[] payload = "mqtt-dq test message".getBytes(StandardCharsets.UTF_8);
         return inTurn(() -> ConnectionTrial.run(network, session, topic, payload, nanoTime));
     }
 
@@ -121,8 +121,8 @@ class ConnectionTestController {
             List<Step> steps =
                     new ArrayList<>(ConnectionTrial.run(network, session, topic, message.payload(), nanoTime));
             if (steps.stream().allMatch(Step::ok)
-                    && add(steps, "disk", message.stored(), "stored here", () -> missing(now(bridge)))) {
-                String there = "%s has taken it as %s".formatted(way.remote(), way.remoteTopic());
+                    && add(steps, "disk", message.stored(), "stored on disk", () -> missing(now(bridge)))) {
+                String there = "%s accepted it as %s".formatted(way.remote(), way.remoteTopic());
                 add(steps, "remote", message.taken(), there, () -> waiting(now(bridge), topic, deadLetters));
             }
             return steps;
@@ -134,7 +134,7 @@ class ConnectionTestController {
             return Route.of(configuration, topic, bridge.source().name()).stream()
                     .filter(route -> route.bridge().equals(bridge.name()) && route.excludedBy() == null)
                     .findFirst()
-                    .orElseThrow(() -> new IllegalArgumentException("The bridge does not take this topic"));
+                    .orElseThrow(() -> new IllegalArgumentException("The topic does not match this bridge's filters"));
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
         }
@@ -166,26 +166,27 @@ class ConnectionTestController {
     private static Delay missing(BridgeSnapshot bridge) {
         String reason = bridge.statusReason();
         return reason == null
-                ? new Delay("it has not come here", "Of several instances, another one may have it")
-                : new Delay("it has not come here: " + reason, bridge.advice());
+                ? new Delay(
+                        "not received from the source broker", "In a cluster, another instance may have received it")
+                : new Delay("not received from the source broker: " + reason, bridge.advice());
     }
 
     private static Delay waiting(BridgeSnapshot bridge, String topic, long deadLettersBefore) {
         String last = bridge.lastDeadLetter();
         if (bridge.deadLetters() > deadLettersBefore && last != null && last.startsWith(Printable.of(topic) + ": ")) {
-            return new Delay("it is a dead letter: " + last, "Have the remote allow it, then send it again");
+            return new Delay("dead-lettered: " + last, "Fix the cause at the remote, then resend the message");
         }
         String reason = bridge.statusReason();
         return new Delay(
-                "it waits on disk, one of %,d%s"
+                "queued on disk in a backlog of %,d%s"
                         .formatted(bridge.enqueue() - bridge.dequeue(), reason == null ? "" : ": " + reason),
-                reason == null ? "It is sent when its turn comes" : bridge.advice());
+                reason == null ? "It will be sent after the messages ahead of it" : bridge.advice());
     }
 
     private static SessionSettings session(BrokerSettings broker, ProtocolVersion version, String clientIdPrefix) {
         if (broker.address() == null) {
             throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "The server comes from " + broker.server() + ", which is not set");
+                    HttpStatus.BAD_REQUEST, "The server address refers to " + broker.server() + ", which is not set");
         }
         return SessionSettings.ofPublisher(broker, version, clientIdPrefix + "test", Duration.ofMinutes(1));
     }
@@ -193,7 +194,7 @@ class ConnectionTestController {
     private ResponseEntity<ObjectNode> inTurn(Supplier<List<Step>> trial) {
         if (!running.tryAcquire()) {
             throw new ResponseStatusException(
-                    HttpStatus.SERVICE_UNAVAILABLE, "Other connections are being tested; try again");
+                    HttpStatus.SERVICE_UNAVAILABLE, "Too many concurrent connection tests; retry shortly");
         }
         try {
             List<Step> steps = trial.get();

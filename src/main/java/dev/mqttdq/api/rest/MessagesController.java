@@ -152,7 +152,7 @@ abstract class MessagesController {
             @RequestParam(required = false) @Nullable String topic) {
         KeptMessages messages = kept.apply(name);
         ObjectNode done = forAll("resent", messages.deadLetters().messages(), id, topic, messages::resend);
-        log.info("{}: {} dead letters sent again by an operator", name, done.get("resent"));
+        log.info("{}: {} dead letters resent by an operator", name, done.get("resent"));
         return PluginApi.json(done);
     }
 
@@ -182,7 +182,8 @@ abstract class MessagesController {
             @Nullable String topic,
             ToIntFunction<List<Found>> action) {
         if ((ids == null) == (topic == null)) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "Say which: either id, also several, or topic");
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST, "Specify either topic or one or more id parameters");
         }
         int count = 0;
         if (ids != null) {
@@ -226,7 +227,7 @@ abstract class MessagesController {
     private static Place place(String text) {
         Place place = Place.of(text);
         if (place == null) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "'" + text + "' is no id of a message");
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "'" + text + "' is not a valid message ID");
         }
         return place;
     }

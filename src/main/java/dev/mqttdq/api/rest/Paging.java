@@ -40,7 +40,7 @@ public record Paging(int limit, String after) {
         String mark = cursor == null ? MARK : decoded(cursor);
         if (!mark.startsWith(MARK)) {
             throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "cursor must be one that an answer before has given");
+                    HttpStatus.BAD_REQUEST, "cursor must be the meta.cursor of a previous response");
         }
         return new Paging(number, mark.substring(MARK.length()));
     }

@@ -111,7 +111,7 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
                     former.join();
                 } catch (CompletionException e) {
                     log.warn(
-                            "queue {}: what another instance may still have of it is not deleted: {}",
+                            "Queue {}: cannot apply the deletion at a former owner, which may still deliver its messages: {}",
                             queue,
                             reason(e));
                 }
@@ -194,8 +194,8 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
             throw new ResponseStatusException(
                     HttpStatus.SERVICE_UNAVAILABLE,
                     owner == Owner.UNKNOWN
-                            ? "The instance that has the queue does not find itself in mqtt-dq.cluster.peers"
-                            : "mqtt-dq.cluster.peers is not the same at all instances");
+                            ? "The queue owner cannot find its own address in mqtt-dq.cluster.peers; check the list and its node-name"
+                            : "mqtt-dq.cluster.peers differs between instances; use the same list everywhere");
         }
         return owner == Owner.THIS;
     }
@@ -214,7 +214,7 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
             return instances.ask(queue, request).join();
         } catch (CompletionException e) {
             throw new ResponseStatusException(
-                    HttpStatus.SERVICE_UNAVAILABLE, "The instance that has the queue is away: " + reason(e), e);
+                    HttpStatus.SERVICE_UNAVAILABLE, "The queue owner is unreachable: " + reason(e), e);
         }
     }
 
@@ -250,7 +250,8 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
                     more |= part.at("/meta/hasnext").asBoolean(false);
                 } else {
                     failed.add(new FailedNode(
-                            other.getKey(), "answered " + part.path("message").asString("")));
+                            other.getKey(),
+                            "returned an error: " + part.path("message").asString("")));
                 }
             } catch (CompletionException e) {
                 failed.add(new FailedNode(other.getKey(), reason(e)));

@@ -133,14 +133,14 @@ class QueuesController {
             return PluginApi.json(HttpStatus.valueOf(answer.status()), withWarnings(response, ignored));
         }
         QueueView created = queues.create(settings);
-        configured().queues().warnings(settings).forEach(text -> log.warn("queue {}: {}", settings.name(), text));
+        configured().queues().warnings(settings).forEach(text -> log.warn("Queue {}: {}", settings.name(), text));
         Map<String, Object> tree = tree(created, freeBytes());
         if (!created.stats().localConnected()) {
             String problem = created.stats().problem();
             tree.put(
                     "warnings",
-                    List.of("nothing is stored yet, for the queue has no subscription at the local broker: "
-                            + (problem == null ? "it has not answered" : problem)));
+                    List.of("nothing is stored yet, because the queue is not subscribed at the local broker: "
+                            + (problem == null ? "no response from the broker" : problem)));
         }
         return PluginApi.json(withWarnings(tree, ignored));
     }
@@ -196,14 +196,14 @@ class QueuesController {
     @PostMapping(QUEUE + "/pause")
     ResponseEntity<Void> pause(@PathVariable String name) {
         queues.pause(name, true);
-        log.info("queue {}: paused by an operator", name);
+        log.info("Queue {}: paused by an operator", name);
         return ResponseEntity.noContent().build();
     }
 
     @PostMapping(QUEUE + "/resume")
     ResponseEntity<Void> resume(@PathVariable String name) {
         queues.pause(name, false);
-        log.info("queue {}: resumed by an operator", name);
+        log.info("Queue {}: resumed by an operator", name);
         return ResponseEntity.noContent().build();
     }
 
@@ -271,7 +271,7 @@ class QueuesController {
             try {
                 Answer answer = asked.join();
                 if (answer.status() != HttpStatus.NO_CONTENT.value()) {
-                    failed.add(peer + " answered " + new String(answer.body(), StandardCharsets.UTF_8));
+                    failed.add(peer + " responded with " + new String(answer.body(), StandardCharsets.UTF_8));
                 }
             } catch (CompletionException e) {
                 failed.add(QueueRouting.reason(e));
@@ -279,7 +279,8 @@ class QueuesController {
         });
         if (!failed.isEmpty()) {
             throw new ResponseStatusException(
-                    HttpStatus.SERVICE_UNAVAILABLE, "Done, but not everywhere: " + String.join("; ", failed));
+                    HttpStatus.SERVICE_UNAVAILABLE,
+                    "Applied on this instance but not on all peers; repeat the request: " + String.join("; ", failed));
         }
         return ResponseEntity.noContent().build();
     }
@@ -301,12 +302,12 @@ class QueuesController {
         String type = request.getContentType();
         if (type != null && !JSON_TYPE.matcher(type).matches()) {
             throw new ResponseStatusException(
-                    HttpStatus.UNSUPPORTED_MEDIA_TYPE, "The body must be application/json, as Content-Type tells");
+                    HttpStatus.UNSUPPORTED_MEDIA_TYPE, "Content-Type must be application/json");
         }
         byte[] bytes = request.getInputStream().readNBytes(MAX_BODY + 1);
         if (bytes.length > MAX_BODY) {
             throw new ResponseStatusException(
-                    HttpStatus.CONTENT_TOO_LARGE, "The body must have at most " + MAX_BODY + " bytes");
+                    HttpStatus.CONTENT_TOO_LARGE, "The request body exceeds " + MAX_BODY + " bytes");
         }
         try {
             if (JSON.readValue(bytes, Object.class) instanceof Map<?, ?> map) {
@@ -317,7 +318,7 @@ class QueuesController {
         } catch (JacksonException e) {
             throw new ResponseStatusException(
                     HttpStatus.BAD_REQUEST,
-                    "The body is no JSON, from line %d, column %d on"
+                    "Invalid JSON at line %d, column %d"
                             .formatted(
                                     e.getLocation().getLineNr(), e.getLocation().getColumnNr()),
                     e);

@@ -119,7 +119,7 @@ final class BasicLoginFilter extends OncePerRequestFilter {
     private void report(Attempt attempt, Outcome outcome) {
         refused.increment();
         warning.warn(suppressed -> log.warn(
-                "API: login of {} refused: {}; {} more since the last line",
+                "API: authentication failed for {}: {}; {} more since the last line",
                 Printable.of(attempt.toString()),
                 outcome,
                 suppressed));
@@ -141,10 +141,11 @@ final class BasicLoginFilter extends OncePerRequestFilter {
                 response,
                 status,
                 switch (status) {
-                    case UNAUTHORIZED -> "A login is needed: HTTP Basic with the name and password of the service";
-                    case FORBIDDEN -> "This login may not do that, or a page of another site asks for it";
-                    case TOO_MANY_REQUESTS -> "Too many wrong passwords; try again in a minute";
-                    default -> "Too many logins at the same time; try again";
+                    case UNAUTHORIZED -> "Authentication required: send a valid user name and password with HTTP Basic";
+                    case FORBIDDEN ->
+                        "Forbidden: the account lacks permission, or the request came from another origin";
+                    case TOO_MANY_REQUESTS -> "Too many failed login attempts; retry in a minute";
+                    default -> "Too many concurrent login attempts; retry shortly";
                 });
     }
 }

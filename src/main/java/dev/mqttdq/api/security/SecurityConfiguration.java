@@ -73,7 +73,7 @@ public class SecurityConfiguration {
                 "api-login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), nanoTime, Logins.DELAY);
         UserDetailsService users = withViewer(operators, environment);
         Counter refused = Counter.builder("mqtt_dq_api_refused_logins")
-                .description("Requests with a login that was refused")
+                .description("HTTP authentication failures")
                 .register(meters);
         return http.authorizeHttpRequests(
                         requests -> requests.requestMatchers(SecurityConfiguration::isWriteFromElsewhere)

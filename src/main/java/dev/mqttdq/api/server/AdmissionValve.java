@@ -57,7 +57,7 @@ final class AdmissionValve extends ValveBase {
             ApiErrors.write(
                     (HttpServletResponse) response.getResponse(),
                     HttpStatus.SERVICE_UNAVAILABLE,
-                    "Too many requests at the same time; try again");
+                    "Too many concurrent requests; retry shortly");
             hangUp(request, response);
         }
     }
@@ -114,7 +114,7 @@ final class AdmissionValve extends ValveBase {
         public int doRead(ApplicationBufferHandler handler) throws IOException {
             if (Math.max(request.getContentLengthLong(), request.getBytesRead()) > limit) {
                 throw new ResponseStatusException(
-                        HttpStatus.CONTENT_TOO_LARGE, "The body must have at most " + limit + " bytes");
+                        HttpStatus.CONTENT_TOO_LARGE, "The request body exceeds " + limit + " bytes");
             }
             return body.doRead(handler);
         }

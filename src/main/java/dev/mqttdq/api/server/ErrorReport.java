@@ -27,9 +27,9 @@ public final class ErrorReport extends ErrorReportValve {
 
     private static String message(HttpStatus status, @Nullable String detail) {
         return switch (status) {
-            case NOT_FOUND -> "There is nothing at this path";
+            case NOT_FOUND -> "No such endpoint";
             case BAD_REQUEST ->
-                detail == null ? "The request is not well-formed: see its path, parameters, headers and body" : detail;
+                detail == null ? "Malformed request; check its path, parameters, headers and body" : detail;
             // Nothing of a failure that is not about the request.
             default -> detail == null || status.is5xxServerError() ? status.getReasonPhrase() : detail;
         };

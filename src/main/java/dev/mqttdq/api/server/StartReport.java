@@ -34,13 +34,13 @@ class StartReport {
         Configuration configuration = state.configuration();
         log.info(
                 "mqtt-dq {} on Java {}, process {}: configuration from {}, messages in {}",
-                environment.getProperty("spring.application.version", "(not built)"),
+                environment.getProperty("spring.application.version", "(development build)"),
                 Runtime.version().feature(),
                 ProcessHandle.current().pid(),
                 state.source(),
                 configuration.dataDir().toAbsolutePath());
         log.info(
-                "page and REST on port {}, health and metrics on port {}; bridges: {}, message queues: {}",
+                "Web UI and REST API on port {}, health and metrics on port {}; bridges: {}, message queues: {}",
                 environment.getProperty("local.server.port"),
                 environment.getProperty("local.management.port"),
                 configuration.bridges().size(),

@@ -61,7 +61,7 @@ public final class Findings {
     public static String unknown(String key, Collection<String> known) {
         return NearestName.similar(key, known)
                 .map(nearest -> "unknown key, the nearest known one is '" + nearest + "'")
-                .orElseGet(() -> "unknown key; there are " + String.join(", ", known));
+                .orElseGet(() -> "unknown key; valid keys are " + String.join(", ", known));
     }
 
     /** A value as it may appear in a log: on one line, not too long, without credentials of an address. */

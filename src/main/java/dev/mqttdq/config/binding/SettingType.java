@@ -87,9 +87,9 @@ public record SettingType(
             TopicFilters.class,
             new SettingType(Kind.TEXTS, "must be a topic filter, or a list of them", SettingType::filters),
             TopicPrefix.class,
-            text("must be whole topic levels, as site/+/", TopicPrefix::new),
+            text("must be whole topic levels, such as site/+/", TopicPrefix::new),
             TopicTemplate.class,
-            text("must be a topic with any number of ${topic} in it", SettingType::template));
+            text("must be a topic, optionally containing ${topic}", SettingType::template));
 
     private static final java.util.regex.Pattern OTHER_PLACEHOLDER =
             java.util.regex.Pattern.compile("\\$\\{(?!topic})[^}]*}");
@@ -384,7 +384,7 @@ public record SettingType(
         }
         return VariableReference.nameIn(text).isEmpty()
                         && OTHER_PLACEHOLDER.matcher(text).find()
-                ? refuse("may contain no placeholder but ${topic}")
+                ? refuse("must not contain placeholders other than ${topic}")
                 : new TopicTemplate(text);
     }
 }

@@ -90,7 +90,7 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
         Stream<String> changes =
                 bridges.entrySet().stream().map(bridge -> bridge.getKey() + " " + bridge.getValue().word);
         return isEmpty()
-                ? "no bridge differs"
+                ? "no bridge changed"
                 : Stream.concat(changes, Stream.of("message queues changed").filter(any -> queues))
                         .collect(Collectors.joining(", "));
     }

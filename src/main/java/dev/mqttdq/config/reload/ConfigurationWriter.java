@@ -71,8 +71,8 @@ public final class ConfigurationWriter {
         private static final long serialVersionUID = 1L;
 
         private ConflictException(String expected, String present) {
-            super("Expected the configuration to be " + expected + ", but it is " + present
-                    + ": another one is in force, or the file was changed");
+            super("Expected configuration version " + expected + ", but found " + present
+                    + "; it was changed concurrently, so reload it and retry");
         }
     }
 
@@ -89,8 +89,8 @@ public final class ConfigurationWriter {
     /** Why nothing can be written, and where to change the configuration instead; empty where it can. */
     public Optional<String> obstacle() {
         return file.map(VersionedFile::obstacle)
-                .orElse(Optional.of("There is no configuration file (mqtt-dq.config-file is not set): change the"
-                        + " properties of the service"));
+                .orElse(Optional.of(
+                        "No configuration file is set (mqtt-dq.config-file); change the service's properties instead"));
     }
 
     /**
@@ -178,8 +178,8 @@ public final class ConfigurationWriter {
             try {
                 file.orElseThrow().replace(candidate);
             } catch (IOException e) {
-                log.warn("the configuration file could not be replaced", e);
-                throw new NotWritableException("The configuration file could not be replaced: " + e);
+                log.warn("Cannot write the configuration file", e);
+                throw new NotWritableException("Cannot write the configuration file: " + e);
             }
             Stream<Notice> problems =
                     service.reloadNow().problems().stream().map(problem -> new Notice(Level.ERROR, problem.toString()));
@@ -243,7 +243,7 @@ public final class ConfigurationWriter {
             findings.throwIfAny();
             return present;
         } catch (InvalidConfigurationException e) {
-            log.warn("the present configuration file makes no sense and is replaced: {}", e.getMessage());
+            log.warn("Replacing the configuration file, which cannot be parsed: {}", e.getMessage());
             return service.fileInForce();
         }
     }

@@ -80,7 +80,7 @@ final class PresentValues {
                 // It comes from outside the file and goes on doing so.
                 wanted.remove(key);
             } else if (isMask) {
-                findings.refuse(here, "must not be " + Secret.MASK + " where there is no present one to keep");
+                findings.refuse(here, "must not be " + Secret.MASK + " because there is no current secret to keep");
             }
         }
     }
@@ -111,16 +111,15 @@ final class PresentValues {
             if (!stays && (access.passwordFile() != null || access.usernameFile() != null)) {
                 findings.refuse(
                         path + (access.passwordFile() != null ? ".password_file" : ".username_file"),
-                        "is a file that whoever writes here may not know: set it, and what changes where it goes, in the"
-                                + " configuration file itself");
+                        "cannot be set or redirected through the API; change it, and the connection settings that use it, in the configuration file");
             }
             String password = broker.password().value();
             if (!stays && !password.isEmpty() && !password.equals(passwordIn(text, broker, variables))) {
                 findings.refuse(
                         path + ".password",
                         password.equals(passwordIn(wanted, broker, variables))
-                                ? "must be given again where server, ssl or the way there changes"
-                                : "comes from outside the file: change server and ssl there too");
+                                ? "must be entered again when server, ssl, transport or proxy changes"
+                                : "is set outside the configuration file; change server and ssl in the same place");
             }
         });
         findings.throwIfAny();

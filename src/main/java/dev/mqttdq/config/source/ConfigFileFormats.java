@@ -103,7 +103,7 @@ public final class ConfigFileFormats {
             count(tree, 1, 0);
             return tree;
         } catch (StackOverflowError e) {
-            throw new ConfigSyntaxException("must not be nested so deeply, nor contain itself");
+            throw new ConfigSyntaxException("must not be recursive or nested this deeply");
         }
     }
 

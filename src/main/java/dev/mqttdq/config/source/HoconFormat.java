@@ -42,7 +42,7 @@ final class HoconFormat {
             return parsed.resolve(ConfigResolveOptions.noSystem()).root().unwrapped();
         } catch (ConfigException.UnresolvedSubstitution e) {
             throw new ConfigSyntaxException(
-                    line(e) + "must define what ${...} without quotes refers to; in quotes it is plain text");
+                    line(e) + "must not contain an unresolved ${...} substitution; quote it if it is literal text");
         } catch (ConfigException e) {
             // The library's own words quote the text, which may hold secrets.
             throw new ConfigSyntaxException(line(e) + "must be valid HOCON: a comma or a new line between settings,"

@@ -90,8 +90,8 @@ final class Substitutions {
                         > MOST
                 || all.values.stream().filter(Value::looksBack).count() > MOST_LOOKING_BACK) {
             throw new ConfigSyntaxException("must not have more than " + MOST + " substitutions, more than "
-                    + MOST_LOOKING_BACK + " that add to what was set before, as by +=, or more than " + MOST_VALUES
-                    + " values beside them");
+                    + MOST_LOOKING_BACK + " self-references such as +=, or more than " + MOST_VALUES
+                    + " values when using substitutions");
         }
         checkLength(all.values.stream().mapToLong(all::length).sum());
     }

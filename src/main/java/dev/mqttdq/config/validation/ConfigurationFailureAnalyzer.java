@@ -12,8 +12,8 @@ final class ConfigurationFailureAnalyzer extends AbstractFailureAnalyzer<Invalid
     @Override
     protected @Nullable FailureAnalysis analyze(Throwable rootFailure, InvalidConfigurationException cause) {
         return new FailureAnalysis(
-                "The configuration was refused:\n\n" + Problem.lines(cause.problems()),
-                "Correct every line above; 'java -jar mqtt-dq.jar check FILE' checks a file without starting.",
+                "Invalid configuration:\n\n" + Problem.lines(cause.problems()),
+                "Fix the problems above. Run 'java -jar mqtt-dq.jar check FILE' to validate a file without starting the service.",
                 cause);
     }
 }

@@ -32,7 +32,7 @@ final class Admission {
         this.limits = limits;
         this.reports = reports;
         Gauge.builder("mqtt_dq_listener_connections", all, ChannelGroup::size)
-                .description("Connections of consumers, also those that have not logged in yet")
+                .description("Consumer connections, including unauthenticated ones")
                 .register(meters);
     }
 

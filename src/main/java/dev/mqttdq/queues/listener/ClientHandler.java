@@ -96,7 +96,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        log.debug("queue listener: {} connected from {}", name, channel.remoteAddress());
+        log.debug("Queue listener: {} connected from {}", name, channel.remoteAddress());
         ClientHandler old = context.clients().put(name, this);
         if (old != null) {
             // MQTT 5.0 section 3.1.4
@@ -171,7 +171,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
             if (header.properties().getProperty(MqttProperties.SESSION_EXPIRY_INTERVAL)
                     instanceof MqttProperties.IntegerProperty expiry) {
                 if (sessionExpiry.isZero() && expiry.value() != 0) {
-                    violated(Disconnect.PROTOCOL_ERROR, "a session expiry at the end and none at the beginning");
+                    violated(Disconnect.PROTOCOL_ERROR, "DISCONNECT sets a session expiry although CONNECT had none");
                     return;
                 }
                 long most = context.access().get().maxSessionExpiry().toSeconds();
@@ -259,7 +259,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         if (refusal != null && !mqtt5) {
             violated(
                     Disconnect.UNSPECIFIED_ERROR,
-                    "the local broker does not take its message: " + refusal.getMessage());
+                    "the local broker did not accept its message: " + refusal.getMessage());
             return;
         }
         if (publish.qos() == Qos.EXACTLY_ONCE && refusal == null) {
@@ -282,7 +282,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     /** A client of MQTT 5 is told, and one of QoS 0 need not be; MQTT 3.1.1 section 3.3.5 knows only the end. */
     private void refuse(InboundPublish publish) {
         if (!mqtt5) {
-            violated(Disconnect.NOT_AUTHORIZED, "PUBLISH that no rule allows");
+            violated(Disconnect.NOT_AUTHORIZED, "PUBLISH denied by the ACL rules");
         } else if (publish.qos() != Qos.AT_MOST_ONCE) {
             answer(publish, PubAck.NOT_AUTHORIZED);
         }
@@ -291,7 +291,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     private void answer(MqttMessage message) {
         unreadAnswers++;
         if (unreadAnswers > context.limits().unreadAnswers()) {
-            violated(Disconnect.QUOTA_EXCEEDED, "does not read what it is answered");
+            violated(Disconnect.QUOTA_EXCEEDED, "too many unread responses");
             return;
         }
         channel.writeAndFlush(message).addListener(written -> unreadAnswers--);
@@ -324,7 +324,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
             return;
         }
         end(true);
-        log.debug("queue listener: {} is disconnected: {}", name, reason);
+        log.debug("Queue listener: disconnected {}: {}", name, reason);
         if (mqtt5) {
             context.end(
                     channel,
@@ -360,7 +360,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         if (delay.isZero() || !context.clients().containsKey(name)) {
             context.publisher().publish(last, refusal -> {
                 if (refusal != null) {
-                    log.warn("queue listener: the will of {} is not published: {}", name, refusal.getMessage());
+                    log.warn("Queue listener: cannot publish the will of {}: {}", name, refusal.getMessage());
                 }
             });
         }
@@ -380,7 +380,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
                 disconnect(Disconnect.KEEP_ALIVE_TIMEOUT);
             } else if (channel.bytesBeforeUnwritable() < context.limits().unsentBytes()) {
                 // It would keep what others could have.
-                violated(Disconnect.QUOTA_EXCEEDED, "does not read");
+                violated(Disconnect.QUOTA_EXCEEDED, "write timeout: the client stopped reading");
             }
         }
     }

@@ -46,9 +46,9 @@ final class ClientSubscriptions {
     }
 
     private enum Rejection {
-        NO_QUEUE(SubAck.TOPIC_FILTER_INVALID, "only message queues can be subscribed to here, as $queue/<name>"),
-        INVALID(SubAck.TOPIC_FILTER_INVALID, "the name of the queue or its filter is not valid"),
-        NOT_ALLOWED(SubAck.NOT_AUTHORIZED, "not allowed by the rules of the listener"),
+        NO_QUEUE(SubAck.TOPIC_FILTER_INVALID, "this listener serves only message queues; subscribe to $queue/<name>"),
+        INVALID(SubAck.TOPIC_FILTER_INVALID, "invalid queue name or topic filter"),
+        NOT_ALLOWED(SubAck.NOT_AUTHORIZED, "denied by the listener's ACL rules"),
         TOO_MANY(SubAck.QUOTA_EXCEEDED, "too many subscriptions");
 
         private final SubAck code;

@@ -34,11 +34,10 @@ final class ListenerReports {
 
     ListenerReports(MeterRegistry meters, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
-        refusedConnections = counter(meters, "refused_connections", "Connections closed because there are too many");
-        refusedLogins = counter(meters, "refused_logins", "CONNECT packets that were refused");
-        refusedSubscriptions =
-                counter(meters, "refused_subscriptions", "Topics in SUBSCRIBE packets that were refused");
-        violations = counter(meters, "violations", "Connections ended because the client broke the protocol");
+        refusedConnections = counter(meters, "refused_connections", "Connections closed at the connection limit");
+        refusedLogins = counter(meters, "refused_logins", "Rejected CONNECT packets");
+        refusedSubscriptions = counter(meters, "refused_subscriptions", "Rejected subscriptions");
+        violations = counter(meters, "violations", "Connections closed for protocol violations");
     }
 
     private static Counter counter(MeterRegistry meters, String name, String description) {
@@ -52,7 +51,7 @@ final class ListenerReports {
         repeated(line).warn(suppressed -> {
             Object[] printable =
                     Stream.of(others).map(String::valueOf).map(Printable::of).toArray();
-            log.warn("queue listener: {}; {} more since the last line", line.formatted(printable), suppressed);
+            log.warn("Queue listener: {}; {} more since the last line", line.formatted(printable), suppressed);
         });
     }
 
@@ -62,7 +61,7 @@ final class ListenerReports {
 
     void refusedConnection(SocketAddress from) {
         refusedConnections.increment();
-        warn("no more connections, refused %s", from);
+        warn("connection limit reached; closed %s", from);
     }
 
     /** @param username null for none, or where it is not known */
@@ -73,17 +72,19 @@ final class ListenerReports {
 
     void refusedSubscription(ClientName client, String topic, String reason) {
         refusedSubscriptions.increment();
-        warn("%s may not subscribe to %s: %s", client, topic, reason);
+        warn("%s cannot subscribe to %s: %s", client, topic, reason);
     }
 
     /** @param client a name or an address */
     void violation(Object client, String what) {
         violations.increment();
-        warn("connection of %s ended: %s", client, what);
+        warn("closed the connection of %s: %s", client, what);
     }
 
     void tooLarge(ClientName client, String topic) {
-        warn("%s takes no packet as large as a message of %s; it goes to others", client, topic);
+        warn(
+                "the Maximum Packet Size of %s is too small for a message from %s; keeping it for other consumers",
+                client, topic);
     }
 
     /** A connection failed, of a client with this name or address. Tells what is its fault from what is ours. */
@@ -94,7 +95,8 @@ final class ListenerReports {
             violation(client, String.valueOf(cause.getMessage()));
         } else if (!(failure instanceof IOException)) {
             repeated("bug")
-                    .warn(suppressed -> log.error("queue listener: a connection failed; this is a bug", failure));
+                    .warn(suppressed -> log.error(
+                            "Queue listener: unexpected connection failure; please report this bug", failure));
         }
         // The rest is a connection that was reset: nothing to tell.
     }

@@ -56,7 +56,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         long limit = context.limits().connectDeadline().toMillis();
-        deadline = channel.eventLoop().schedule(() -> breakOff("no login in time"), limit, TimeUnit.MILLISECONDS);
+        deadline = channel.eventLoop().schedule(() -> breakOff("authentication timeout"), limit, TimeUnit.MILLISECONDS);
     }
 
     @Override

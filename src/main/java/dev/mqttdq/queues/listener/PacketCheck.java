@@ -113,7 +113,7 @@ final class PacketCheck extends ByteToMessageDecoder {
             } catch (Refused refused) {
                 refuse(refused, in, out);
             } catch (IndexOutOfBoundsException e) {
-                refuse(malformed("a length that leaves its packet"), in, out);
+                refuse(malformed("field length exceeds the packet"), in, out);
             }
         }
     }
@@ -142,7 +142,7 @@ final class PacketCheck extends ByteToMessageDecoder {
         int type = first >> 4;
         int flags = first & 0xf;
         if (type == 0 || type > MqttMessageType.AUTH.value()) {
-            throw malformed("no such packet");
+            throw malformed("invalid packet type");
         }
         MqttMessageType kind = MqttMessageType.valueOf(type);
         if (kind == MqttMessageType.CONNECT) {
@@ -169,7 +169,7 @@ final class PacketCheck extends ByteToMessageDecoder {
                 packetId(in);
                 reason(in, Place.ANSWER);
             }
-            case PINGREQ -> require(!in.isReadable(), "PINGREQ with a content");
+            case PINGREQ -> require(!in.isReadable(), "PINGREQ with a payload");
             case DISCONNECT -> reason(in, Place.DISCONNECT);
             default -> {
                 // Not from a client, or not now: whoever is connected says so.
@@ -191,8 +191,8 @@ final class PacketCheck extends ByteToMessageDecoder {
         boolean will = (flags & 0x04) != 0;
         boolean username = (flags & 0x80) != 0;
         boolean password = (flags & 0x40) != 0;
-        require((flags & 0x01) == 0, "the reserved flag of CONNECT (3.1.2.3)");
-        require(will ? (flags & 0x18) != 0x18 : (flags & 0x38) == 0, "flags of a will (3.1.2.6)");
+        require((flags & 0x01) == 0, "reserved CONNECT flag set (3.1.2.3)");
+        require(will ? (flags & 0x18) != 0x18 : (flags & 0x38) == 0, "invalid will flags (3.1.2.6)");
         require(username || !password || version == MQTT_5, "a password without a user name (3.1.2.9)");
         in.skipBytes(2);
         properties(in, Place.CONNECT);
@@ -208,7 +208,7 @@ final class PacketCheck extends ByteToMessageDecoder {
         if (password) {
             bytes(in);
         }
-        require(!in.isReadable(), "more in CONNECT than it says");
+        require(!in.isReadable(), "trailing bytes in CONNECT");
     }
 
     private void publish(int flags, ByteBuf in) throws Refused {
@@ -220,7 +220,7 @@ final class PacketCheck extends ByteToMessageDecoder {
             packetId(in);
         }
         if (properties(in, Place.PUBLISH).contains(TOPIC_ALIAS)) {
-            throw new Refused(Disconnect.TOPIC_ALIAS_INVALID, true, "a topic alias, which was not offered (3.3.2.3.4)");
+            throw new Refused(Disconnect.TOPIC_ALIAS_INVALID, true, "topic aliases are not supported (3.3.2.3.4)");
         }
         topic(topic);
     }
@@ -237,7 +237,7 @@ final class PacketCheck extends ByteToMessageDecoder {
             require((options & (level == MQTT_5 ? 0xC0 : 0xFC)) == 0, "reserved options of SUBSCRIBE (3.8.3.1)");
             require((options & 3) != 3, "QoS 3 (3.8.3.1)");
             if ((options & 0x30) == 0x30 || (options & 4) != 0 && filter.startsWith("$share/")) {
-                throw violation("options that SUBSCRIBE must not have (3.8.3.1)");
+                throw violation("invalid subscription options (3.8.3.1)");
             }
         }
     }
@@ -267,7 +267,7 @@ final class PacketCheck extends ByteToMessageDecoder {
                 properties(in, place);
             }
         }
-        require(!in.isReadable(), "more in a packet than it can have");
+        require(!in.isReadable(), "trailing bytes in the packet");
     }
 
     /** Looks at the properties, where the version has some; which there are. */
@@ -280,14 +280,14 @@ final class PacketCheck extends ByteToMessageDecoder {
         while (properties.isReadable()) {
             int id = number(properties);
             if (id != USER_PROPERTY && !place.properties.contains(id)) {
-                throw malformed("property " + id + ", which its packet cannot have (2.2.2.2)");
+                throw malformed("property " + id + " is not allowed in this packet (2.2.2.2)");
             }
             if (!found.add(id) && id != USER_PROPERTY) {
-                throw violation("property " + id + " twice (2.2.2.2)");
+                throw violation("property " + id + " is duplicated (2.2.2.2)");
             }
             long value = value(id, properties);
             if (FLAGS.contains(id) && value > 1 || NEVER_0.contains(id) && value == 0) {
-                throw violation("property " + id + " with a value that it cannot have");
+                throw violation("property " + id + " has an invalid value");
             }
         }
         if (found.contains(0x16) && !found.contains(0x15)) {
@@ -319,7 +319,7 @@ final class PacketCheck extends ByteToMessageDecoder {
                 return number;
             }
         }
-        throw malformed("a number of more than four bytes (1.5.5)");
+        throw malformed("variable byte integer longer than four bytes (1.5.5)");
     }
 
     private static ByteBuf bytes(ByteBuf in) {
@@ -330,7 +330,7 @@ final class PacketCheck extends ByteToMessageDecoder {
         ByteBuf bytes = bytes(in);
         boolean isText = ByteBufUtil.isText(bytes, StandardCharsets.UTF_8)
                 && bytes.indexOf(bytes.readerIndex(), bytes.writerIndex(), (byte) 0) < 0;
-        require(isText, "a text that is none (1.5.4)");
+        require(isText, "invalid UTF-8 string (1.5.4)");
         return bytes.toString(StandardCharsets.UTF_8);
     }
 }

@@ -107,7 +107,7 @@ public final class QueueListener implements SmartLifecycle {
                 new LocalPublisher(environment.network(), environment.local(), environment.nanoTime()),
                 limits);
         Gauge.builder("mqtt_dq_listener_problem", this, listener -> listener.problem == null ? 0 : 1)
-                .description("1 while nobody listens though somebody should")
+                .description("1 if the listener is enabled but cannot accept connections")
                 .register(environment.meters());
     }
 
@@ -182,7 +182,7 @@ public final class QueueListener implements SmartLifecycle {
                     : engines.computeIfAbsent(bundle, name -> new TlsEngines(environment.bundles(), name));
             socket = new ListenerSocket(wanted, tls, context);
             problem = null;
-            log.info("queue listener: listens on port {}{}", wanted.port(), tls == null ? "" : " with TLS");
+            log.info("Queue listener: listening on port {}{}", wanted.port(), tls == null ? "" : " with TLS");
         } catch (IOException e) {
             cannotOpen("cannot listen on port " + wanted.port() + ": " + reason(e), running);
         } catch (NoSuchSslBundleException | IllegalStateException e) {
@@ -193,7 +193,7 @@ public final class QueueListener implements SmartLifecycle {
 
     private void cannotOpen(String what, EventLoop running) {
         if (!what.equals(problem)) {
-            log.error("queue listener: {}; tried again every {} s", what, BackOff.STEADY.toSeconds());
+            log.error("Queue listener: {}; retrying every {} s", what, BackOff.STEADY.toSeconds());
         }
         problem = what;
         retry = running.schedule(BackOff.STEADY, () -> follow(running));
@@ -209,7 +209,7 @@ public final class QueueListener implements SmartLifecycle {
         if (open != null) {
             socket = null;
             open.close(reason);
-            log.info("queue listener: listens no more");
+            log.info("Queue listener: closed");
         }
     }
 
@@ -222,7 +222,7 @@ public final class QueueListener implements SmartLifecycle {
         }
         try {
             if (!running.executeAndWait(() -> close(Disconnect.SERVER_SHUTTING_DOWN), STOP_LIMIT)) {
-                log.warn("queue listener: did not end within {} s", STOP_LIMIT.toSeconds());
+                log.warn("Queue listener: shutdown timed out after {} s", STOP_LIMIT.toSeconds());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -35,10 +35,10 @@ final class TlsEngines implements Supplier<SSLEngine> {
     private void renew(String name, SslBundle renewed) {
         try {
             source = Source.of(renewed);
-            log.info("queue listener: new connections use the renewed SSL bundle {}", name);
+            log.info("Queue listener: new connections use the reloaded SSL bundle {}", name);
         } catch (RuntimeException e) {
             log.error(
-                    "queue listener: the renewed SSL bundle {} cannot be used, the old one stays: {}",
+                    "Queue listener: cannot reload SSL bundle {}; keeping the previous certificate: {}",
                     name,
                     e.toString());
         }

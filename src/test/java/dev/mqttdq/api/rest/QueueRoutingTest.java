@@ -73,7 +73,7 @@ class QueueRoutingTest {
                 .path("meta");
 
         assertThat(meta.toString())
-                .contains("{\"node\":\"off:8080\",\"reason\":\"answered Not enabled\"}")
+                .contains("{\"node\":\"off:8080\",\"reason\":\"returned an error: Not enabled\"}")
                 .contains("{\"node\":\"away:8080\",\"reason\":\"away:8080 hangs\"}");
     }
 }

@@ -16,7 +16,7 @@ class ConfigurationDiffTest {
     void readsAsASentenceInTheLog() {
         assertThat(new ConfigurationDiff(new TreeMap<>(Map.of("a", Kind.REMOVED, "b", Kind.REBUILD)), true))
                 .hasToString("a removed, b rebuilt, message queues changed");
-        assertThat(new ConfigurationDiff(Map.of(), false)).hasToString("no bridge differs");
+        assertThat(new ConfigurationDiff(Map.of(), false)).hasToString("no bridge changed");
     }
 
     @Test

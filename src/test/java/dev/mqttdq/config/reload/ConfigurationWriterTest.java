@@ -372,7 +372,7 @@ class ConfigurationWriterTest {
 
         assertThatThrownBy(() -> fixture.writer.write(PRESENT, Optional.of("1")))
                 .isInstanceOf(ConfigurationWriter.ConflictException.class)
-                .hasMessageContaining("but it is 2-");
+                .hasMessageContaining("but found 2-");
     }
 
     @Test
@@ -430,7 +430,7 @@ class ConfigurationWriterTest {
         Fixture fileless = start();
         assertThatThrownBy(() -> fileless.writer.write("", Optional.empty()))
                 .isInstanceOf(ConfigurationWriter.NotWritableException.class)
-                .hasMessageContaining("mqtt-dq.config-file is not set");
+                .hasMessageContaining("No configuration file is set (mqtt-dq.config-file)");
     }
 
     private Map<String, Object> tree(String hocon) {

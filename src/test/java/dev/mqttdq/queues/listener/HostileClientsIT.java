@@ -275,7 +275,7 @@ class HostileClientsIT {
         }
         fixture.awaitConnections(1);
         fixture.queues.awaitClients("/a", 0);
-        assertThat(log.text()).contains("flood ended: does not read what it is answered");
+        assertThat(log.text()).contains("closed the connection of flood: too many unread responses");
     }
 
     private static boolean isStopped(WireClient client, byte[] bytes) {

@@ -53,7 +53,7 @@ class SubscribeIT {
     @ValueSource(
             strings = {"$queue/", "$queue/-x", "$queue/a b", "$queue/+", "$queue/#", "$queue/a/b#", "$queue/a/", "$q/"})
     void refusesNamesAndFiltersThatAreNotValid(String topic) {
-        refuses(topic, 0x8f, "not valid");
+        refuses(topic, 0x8f, "invalid queue name or topic filter");
     }
 
     @ParameterizedTest
@@ -66,7 +66,7 @@ class SubscribeIT {
     void refusesWhatTheRulesDoNotAllow() {
         fixture.change(settings -> ListenerFixture.withRules(settings, allow("$queue/+")));
 
-        refuses("$queue/orders/#", 0x87, "not allowed");
+        refuses("$queue/orders/#", 0x87, "denied by");
     }
 
     private void refuses(String topic, int code, String reason) {
