@@ -11,9 +11,11 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.Entrance;
 import dev.mqttdq.queues.Instances;
 import dev.mqttdq.queues.Instances.Destination;
+import dev.mqttdq.store.MessageClock;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -29,6 +31,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
 import org.springframework.context.event.EventListener;
 import tools.jackson.databind.json.JsonMapper;
@@ -62,6 +65,7 @@ final class QueuePeers implements Instances, AutoCloseable {
     private final Map<ServerAddress, Integer> unheard = new HashMap<>();
 
     private volatile View view;
+    private volatile InstantSource messageClock = InstantSource.system();
     private Future<?> next = CompletableFuture.completedFuture(null);
 
     /**
@@ -83,6 +87,12 @@ final class QueuePeers implements Instances, AutoCloseable {
         notMade = new RepeatedWarning(nanoTime);
         List<ServerAddress> peers = listed();
         view = new View(peers, named(peers), Map.of());
+    }
+
+    /** Transfers carry this clock's reading, so that the receiver can preserve message ages. */
+    @Autowired
+    void setMessageClock(MessageClock clock) {
+        messageClock = clock;
     }
 
     private List<ServerAddress> listed() {
@@ -272,7 +282,7 @@ final class QueuePeers implements Instances, AutoCloseable {
     }
 
     private CompletableFuture<byte[]> post(String queue, String path, Object body) {
-        String query = "?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8);
+        String query = "?now=" + messageClock.millis() + "&name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8);
         return ask(queue, request("POST", path + query, JSON.writeValueAsBytes(body)))
                 .thenApply(response -> {
                     if (response.status() >= 300) {
@@ -297,7 +307,7 @@ final class QueuePeers implements Instances, AutoCloseable {
 
     private void notMade(String queue, String why) {
         notMade.warn(suppressed -> log.warn(
-                "Queue {}: cannot create it at its owner: {}; {} more since the last line", queue, why, suppressed));
+                "Queue {}: cannot create it at its owner: {}{}", queue, why, RepeatedWarning.suppressed(suppressed)));
     }
 
     @Override

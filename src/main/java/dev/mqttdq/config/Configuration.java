@@ -35,6 +35,7 @@ public record Configuration(
         Map<@Pattern(regexp = NAME, message = NAME_RULE) String, BridgeSettings> bridges,
         MessageQueuesSettings queues,
         @Name("notify") NotifySettings notifying,
+        CanarySettings canary,
         Map<String, String> variables,
         List<Notice> notices) {
 

@@ -258,12 +258,12 @@ final class MessageQueue implements Running {
     /** Keeps what consumers did not take. */
     private void giveUp(DeadLetter letter, Runnable whenKept) {
         gaveUp.warn(suppressed -> log.warn(
-                "Queue {}: dead-lettered a message on topic {} after {} failed attempts (last failure: {}); {} more since the last line",
+                "Queue {}: dead-lettered a message on topic {} after {} failed attempts (last failure: {}){}",
                 managed.name(),
                 Printable.of(letter.message().topic()),
                 letter.attempts(),
                 letter.detail(),
-                suppressed));
+                RepeatedWarning.suppressed(suppressed)));
         keep(letter, whenKept);
     }
 

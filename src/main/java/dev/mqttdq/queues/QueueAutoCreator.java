@@ -71,10 +71,10 @@ final class QueueAutoCreator {
             return Objects.requireNonNull(queues.all().get(settings.name())).subscribed();
         } catch (QueueRefusedException | StorageException e) {
             failures.warn(suppressed -> log.warn(
-                    "Queue {}: auto-creation failed: {}; {} more since the last line",
+                    "Queue {}: auto-creation failed: {}{}",
                     settings.name(),
                     e.getMessage(),
-                    suppressed));
+                    RepeatedWarning.suppressed(suppressed)));
             return CompletableFuture.completedFuture(null);
         }
     }

@@ -2,6 +2,7 @@ package dev.mqttdq.api;
 
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.CanarySettings;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
@@ -86,6 +87,7 @@ final class FakeConfiguration implements ConfigurationStates {
                 BRIDGES,
                 QUEUES,
                 NotifySettings.NOBODY,
+                CanarySettings.OFF,
                 Map.of(),
                 notices);
         Reload.Outcome outcome = problems.isEmpty() ? Reload.Outcome.APPLIED : Reload.Outcome.REJECTED;

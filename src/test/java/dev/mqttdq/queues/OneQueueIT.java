@@ -3,7 +3,11 @@ package dev.mqttdq.queues;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.cluster.PeerAccess;
 import dev.mqttdq.config.ServerAddress;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishProperties;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.KeyPairFiles;
@@ -16,6 +20,7 @@ import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,6 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Three instances: each queue is one, wherever its consumers are connected and whoever is asked about it. The listener of the second
@@ -338,7 +344,9 @@ class OneQueueIT {
             tell(ports.subList(0, 2));
             await().atMost(PATIENCE).untilAsserted(() -> {
                 assertThat(former.queues().counts(queue).enqueued()).isZero();
-                assertThat(messages(path + "?state=dead")).isEqualTo(letters);
+                JsonNode moved = messages(path + "?state=dead");
+                List.of("topic", "payload", "reason", "detail")
+                        .forEach(field -> assertThat(moved.findValues(field)).isEqualTo(letters.findValues(field)));
             });
 
             assertThat(former.queues()
@@ -434,6 +442,32 @@ class OneQueueIT {
                                 .lines())
                         .hasSize(2100)
                         .doesNotHaveDuplicates());
+    }
+
+    @Test
+    void aTransferFromAPeerWithAnotherClockKeepsTheAge() {
+        QueueNode owner = nodes.get(0);
+        String queue = nameAt(owner, "skewed");
+        owner.queues().createRegular(queue, "skewed/#", "");
+        BridgeMessage message =
+                new BridgeMessage("t", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+        long age = Duration.ofDays(2).toMillis();
+
+        HttpResponse<String> response = owner.process()
+                .exchange(owner.process()
+                        .apiRequest("/queues/node/backlog?now=" + age + "&name=" + queue)
+                        .headers(
+                                "Authorization",
+                                "Bearer shared",
+                                PeerAccess.USER,
+                                "peer",
+                                "Content-Type",
+                                "application/json")
+                        .POST(HttpRequest.BodyPublishers.ofString(
+                                JsonMapper.shared().writeValueAsString(List.of(message)))));
+
+        assertThat(response.statusCode()).isEqualTo(204);
+        await().until(() -> Duration.ofMillis(owner.oldestAgeMillis(queue)).toDays() == 2);
     }
 
     private JsonNode messages(String path) {

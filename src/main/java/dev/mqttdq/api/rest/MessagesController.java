@@ -10,6 +10,7 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.store.MessageClock;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StoredMessages.Page;
@@ -22,7 +23,6 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -55,8 +55,8 @@ abstract class MessagesController {
     @RequestMapping(PluginApi.BASE + "/bridges/{name}/messages")
     static class OfBridges extends MessagesController {
 
-        OfBridges(BridgeOperations bridges, MessageExport export) {
-            super(bridges::kept, export);
+        OfBridges(BridgeOperations bridges, MessageExport export, MessageClock clock) {
+            super(bridges::kept, export, clock);
         }
     }
 
@@ -66,8 +66,8 @@ abstract class MessagesController {
 
         private final QueueRouting routing;
 
-        OfQueues(MessageQueues queues, MessageExport export, QueueRouting routing) {
-            super(queues::kept, export);
+        OfQueues(MessageQueues queues, MessageExport export, MessageClock clock, QueueRouting routing) {
+            super(queues::kept, export, clock);
             this.routing = routing;
         }
 
@@ -94,10 +94,12 @@ abstract class MessagesController {
     private final Function<String, KeptMessages> kept;
 
     private final MessageExport export;
+    private final MessageClock clock;
 
-    private MessagesController(Function<String, KeptMessages> kept, MessageExport export) {
+    private MessagesController(Function<String, KeptMessages> kept, MessageExport export, MessageClock clock) {
         this.kept = kept;
         this.export = export;
+        this.clock = clock;
     }
 
     @GetMapping("/export")
@@ -132,7 +134,7 @@ abstract class MessagesController {
         return PluginApi.json(json(page, state, payload.equals("full"), request));
     }
 
-    private static ObjectNode json(Page page, String state, boolean fullPayload, HttpServletRequest request) {
+    private ObjectNode json(Page page, String state, boolean fullPayload, HttpServletRequest request) {
         boolean hidden =
                 SecurityConfiguration.isViewer(request) && !request.isUserInRole(SecurityConfiguration.PAYLOADS);
         int most = hidden ? 0 : fullPayload ? Integer.MAX_VALUE : SHOWN_BYTES;
@@ -232,12 +234,12 @@ abstract class MessagesController {
         return place;
     }
 
-    private static ObjectNode json(Found found, boolean dead, int most) {
+    private ObjectNode json(Found found, boolean dead, int most) {
         BridgeMessage message = found.stored().message();
         ObjectNode json = PluginApi.object()
                 .put("id", found.place().toString())
                 .put("topic", message.topic())
-                .put("time", Instant.ofEpochMilli(message.arrivedAtMillis()).toString())
+                .put("time", clock.toWallTime(message.arrivedAtMillis()).toString())
                 .put("size", message.payload().length)
                 .put("qos", message.qos().value())
                 .put("retain", message.retain())
@@ -250,7 +252,7 @@ abstract class MessagesController {
                     .put("attempts", letter.attempts())
                     .put(
                             "given_up_at",
-                            Instant.ofEpochMilli(letter.givenUpAtMillis()).toString());
+                            clock.toWallTime(letter.givenUpAtMillis()).toString());
         }
         return json;
     }

@@ -7,6 +7,7 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.MessageClock;
 import java.util.List;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
@@ -17,34 +18,71 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
-/** Receives messages from cluster peers. Each response is sent after the messages are durable. */
+/**
+ * Receives messages from cluster peers, and responds once they are durable. {@code now} is the sender's message clock, which can
+ * differ from ours by weeks, so all times are shifted by the difference.
+ */
 @RestController
 class QueueTransferController {
 
     private final MessageQueues queues;
 
-    QueueTransferController(MessageQueues queues) {
+    private final MessageClock clock;
+
+    QueueTransferController(MessageQueues queues, MessageClock clock) {
+        this.clock = clock;
         this.queues = queues;
     }
 
     @PostMapping(QueueNode.BACKLOG)
-    ResponseEntity<Void> backlog(@RequestParam String name, @RequestBody List<BridgeMessage> messages) {
-        queues.putAll(name, messages);
+    ResponseEntity<Void> backlog(
+            @RequestParam String name, @RequestParam long now, @RequestBody List<BridgeMessage> messages) {
+        long shift = clock.millis() - now;
+        queues.putAll(
+                name, messages.stream().map(message -> shifted(message, shift)).toList());
         return ResponseEntity.noContent().build();
     }
 
     @PostMapping(QueueNode.DEAD_LETTERS + "/{destination}")
     ResponseEntity<List<Boolean>> deadLetters(
-            @RequestParam String name, @PathVariable Destination destination, @RequestBody List<DeadLetter> letters) {
-        return PluginApi.json(queues.putDeadLetters(name, destination, letters));
+            @RequestParam String name,
+            @PathVariable Destination destination,
+            @RequestParam long now,
+            @RequestBody List<DeadLetter> letters) {
+        long shift = clock.millis() - now;
+        List<DeadLetter> local = letters.stream()
+                .map(letter -> new DeadLetter(
+                        shifted(letter.message(), shift),
+                        letter.reason(),
+                        letter.attempts(),
+                        letter.detail(),
+                        letter.givenUpAtMillis() + shift))
+                .toList();
+        return PluginApi.json(queues.putDeadLetters(name, destination, local));
     }
 
+    /** Older releases send wall-clock times. */
     @PostMapping(QueueNode.PUT)
     ResponseEntity<Void> singleDeadLetter(@RequestParam String name, @RequestBody BridgeMessage message) {
-        DeadLetter letter = new DeadLetter(message, DropReason.MAX_DELIVERIES, 0, "", message.arrivedAtMillis());
+        DeadLetter letter = new DeadLetter(
+                shifted(message, -clock.toWallTime(0).toEpochMilli()),
+                DropReason.MAX_DELIVERIES,
+                0,
+                "",
+                clock.millis());
         if (queues.putDeadLetters(name, Destination.BACKLOG, List.of(letter)).contains(false)) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "The message has no key in this queue");
         }
         return ResponseEntity.noContent().build();
+    }
+
+    private static BridgeMessage shifted(BridgeMessage message, long millis) {
+        return new BridgeMessage(
+                message.topic(),
+                message.payload(),
+                message.qos(),
+                message.retain(),
+                message.arrivedAtMillis() + millis,
+                message.properties());
     }
 }

@@ -119,10 +119,10 @@ final class BasicLoginFilter extends OncePerRequestFilter {
     private void report(Attempt attempt, Outcome outcome) {
         refused.increment();
         warning.warn(suppressed -> log.warn(
-                "API: authentication failed for {}: {}; {} more since the last line",
+                "API: authentication failed for {}: {}{}",
                 Printable.of(attempt.toString()),
                 outcome,
-                suppressed));
+                RepeatedWarning.suppressed(suppressed)));
     }
 
     private static HttpStatus status(Outcome outcome) {

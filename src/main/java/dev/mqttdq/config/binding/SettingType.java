@@ -34,6 +34,7 @@ import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import javax.net.ssl.SNIHostName;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.format.annotation.DurationFormat.Style;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 
@@ -183,7 +184,7 @@ public record SettingType(
                             : several.getActualTypeArguments()[0] == String.class
                                     ? list(
                                             "must be a list of topic filters",
-                                            false,
+                                            constraints.isAnnotationPresent(DefaultValue.class),
                                             text -> new TopicFilter(text).value())
                                     : null;
         }

@@ -51,7 +51,7 @@ final class ListenerReports {
         repeated(line).warn(suppressed -> {
             Object[] printable =
                     Stream.of(others).map(String::valueOf).map(Printable::of).toArray();
-            log.warn("Queue listener: {}; {} more since the last line", line.formatted(printable), suppressed);
+            log.warn("Queue listener: {}{}", line.formatted(printable), RepeatedWarning.suppressed(suppressed));
         });
     }
 
