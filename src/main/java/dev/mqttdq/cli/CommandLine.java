@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.mosquitto.MosquittoImport;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
@@ -174,7 +175,7 @@ public final class CommandLine {
 
     private int importMosquitto(Path file) {
         try {
-            out.print(MosquittoImport.of(file, InetAddress.getLocalHost().getHostName()));
+            out.print(MosquittoImport.convert(file, InetAddress.getLocalHost().getHostName()));
             return OK;
         } catch (IOException | IllegalArgumentException e) {
             err.println("cannot import " + file + ": " + e.getMessage());

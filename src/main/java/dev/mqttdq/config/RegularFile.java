@@ -2,6 +2,9 @@ package dev.mqttdq.config;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -30,6 +33,20 @@ public final class RegularFile {
                 throw new IOException(file + " is larger than " + MAX_BYTES + " bytes");
             }
             return content;
+        }
+    }
+
+    /** The content as strict UTF-8, without a byte order mark. */
+    public static String text(Path file) throws IOException {
+        try {
+            String text = StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(read(file)))
+                    .toString();
+            return text.startsWith("\uFEFF") ? text.substring(1) : text;
+        } catch (CharacterCodingException e) {
+            // Not chained: the status shows the deepest cause, and this one would name neither file nor encoding.
+            throw new IOException(file + " is not valid UTF-8");
         }
     }
 }

@@ -138,11 +138,11 @@ class CommandLineTest {
                 .contains(
                         "server = \"localhost:1885\"",
                         "filter_topic = [\"devices/#\", \"alarms/#\"]",
-                        "c.conf:10: notifications false: see the status API",
-                        "c.conf:11: topic devices/# out 1 \"\" site7/: here up to QoS 2",
-                        "b.conf:4: topic y/# out 0 odd- \"\": not carried over: 'odd-' is no whole topic level",
-                        "b.conf:7: address b.example.com c.example.com:1884: only the first address",
-                        "b.conf:10: bridge_protocol_version mqttv311: here MQTT 5 is needed")
+                        "c.conf:10: notifications false: see notify.at",
+                        "c.conf:11: topic devices/# out 1 \"\" site7/: forwarded with up to QoS 2",
+                        "strip_prefix = \"odd-y/\"",
+                        "b.conf:7: address b.example.com c.example.com:1884: WARNING: only the first address",
+                        "b.conf:10: bridge_protocol_version mqttv311: WARNING: bidirectional topics need MQTT 5")
                 .doesNotContain("password a \"b\"");
         Configuration configuration = ConfigurationLoader.ofFile(Path.of(file(imported)), name -> null);
         assertThat(configuration.remotes()).containsOnlyKeys("cloud", "2nd-one");

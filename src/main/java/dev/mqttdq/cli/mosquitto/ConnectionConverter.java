@@ -1,0 +1,230 @@
+package dev.mqttdq.cli.mosquitto;
+
+import dev.mqttdq.cli.mosquitto.MosquittoConfig.Section;
+import dev.mqttdq.cli.mosquitto.TopicRule.Mapping;
+import dev.mqttdq.message.TopicFilter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Converts one {@code connection} into a remote and its bridges. Every option that it does not use gets a comment. Single use. */
+final class ConnectionConverter {
+
+    private final Section connection;
+    private final String name;
+    private final String clientId;
+    private final HoconSection remote;
+    private final List<TopicRule> rules = new ArrayList<>();
+    private final boolean bidirectional;
+    private final Set<String> used = new HashSet<>(Set.of("topic", "local_username", "local_password"));
+
+    ConnectionConverter(Section connection, String name, String host) {
+        this.connection = connection;
+        this.name = name;
+        remote = new HoconSection("remotes", name);
+        clientId = connection
+                .last("remote_clientid")
+                .map(Directive::value)
+                .orElse(host + "." + connection.header().value());
+        for (TopicRule rule : connection.all("topic").flatMap(TopicRule::parse).toList()) {
+            TopicFilter.problemOf(rule.filter())
+                    .ifPresentOrElse(
+                            problem -> remote.comment(rule.directive()
+                                    .describe("WARNING: not imported: '" + rule.filter() + "' " + problem)),
+                            () -> rules.add(rule));
+        }
+        bidirectional = rules.stream().anyMatch(rule -> rules.stream().anyMatch(rule::loopsWith));
+    }
+
+    List<HoconSection> convert() {
+        convertAddress();
+        copyText("remote_username", "username");
+        copyText("remote_password", "password");
+        convertTls();
+        rules.stream()
+                .filter(rule -> !rule.outgoing())
+                .mapToInt(TopicRule::qos)
+                .max()
+                .ifPresent(this::convertSubscription);
+        if (bidirectional) {
+            remote.comment("""
+                    WARNING: some topics are bridged in both directions. Remove this connection from mosquitto and restart it
+                    BEFORE you start mqtt-dq, or messages will loop endlessly. The site setting stops echoes, and needs MQTT 5
+                    on both brokers. See docs/migration/from-mosquitto.md#switch-over""");
+        }
+        List<HoconSection> sections = new ArrayList<>(List.of(remote));
+        Map<Boolean, Integer> counts = new HashMap<>();
+        rules.stream()
+                .collect(Collectors.groupingBy(TopicRule::mapping, LinkedHashMap::new, Collectors.toList()))
+                .forEach((mapping, group) -> {
+                    int number = counts.merge(mapping.outgoing(), 1, Integer::sum);
+                    sections.add(bridge(
+                            (mapping.outgoing() ? "-out" : "-in") + (number == 1 ? "" : "-" + number), mapping, group));
+                });
+        if (counts.getOrDefault(true, 0) > 1) {
+            remote.put("connections", 1);
+        }
+        connection.options().stream()
+                .filter(option -> !used.contains(option.key()))
+                .forEach(option -> remote.comment(option.describe(difference(option.key()))));
+        return sections;
+    }
+
+    private void convertAddress() {
+        Directive directive =
+                use("address").orElseThrow(() -> connection.header().invalid("missing address"));
+        String address = directive.words().get(0);
+        // As in mosquitto, the port follows the last colon, and defaults to 1883 even with TLS.
+        int colon = address.endsWith("]") ? -1 : address.lastIndexOf(':');
+        String host = colon < 0 ? address : address.substring(0, colon);
+        remote.put(
+                "server",
+                (host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host)
+                        + (colon < 0 ? ":1883" : address.substring(colon)));
+        if (directive.words().size() > 1) {
+            remote.comment(directive.describe("WARNING: only the first address is used; use DNS for failover"));
+        }
+    }
+
+    private void convertTls() {
+        boolean systemCertificates =
+                use("bridge_tls_use_os_certs").filter(Directive::isTrue).isPresent();
+        if (!systemCertificates
+                && connection.options().stream()
+                        .noneMatch(option ->
+                                option.key().matches("bridge_(cafile|capath|certfile|keyfile|psk|identity)"))) {
+            return;
+        }
+        remote.put("ssl.enable", true);
+        remote.put("ssl.verify", "verify_peer");
+        use("bridge_insecure").filter(Directive::isTrue).ifPresent(option -> {
+            remote.comment(
+                    option.describe("WARNING: verify_none skips validation of the chain as well as the host name"));
+            remote.put("ssl.verify", "verify_none");
+        });
+        copyText("bridge_cafile", "ssl.cacertfile");
+        copyText("bridge_certfile", "ssl.certfile");
+        copyText("bridge_keyfile", "ssl.keyfile");
+        copyText("bridge_alpn", "ssl.alpn");
+    }
+
+    private void convertSubscription(int qos) {
+        remote.put("clientid_prefix", clientId + "-");
+        remote.put("subscribe_qos", qos);
+        remote.put("retain_handling", 1);
+        // Without an explicit version, MQTT 5 is tried first: like mosquitto's private bridge protocol, it keeps retain
+        // flags.
+        use("bridge_protocol_version")
+                .filter(option -> !version(option).equals("v5"))
+                .ifPresent(option -> {
+                    remote.put("proto_ver", bidirectional ? "v5" : "v4");
+                    remote.comment(option.describe(
+                            bidirectional
+                                    ? "WARNING: bidirectional topics need MQTT 5"
+                                    : "subscribing with MQTT 3.1.1 loses retain flags; prefer v5"));
+                });
+        use("keepalive_interval").ifPresent(option -> remote.put("keepalive_s", option.number(0)));
+        use("bridge_receive_maximum").ifPresent(option -> remote.put("receive_maximum", option.number(0)));
+        use("bridge_session_expiry_interval")
+                .ifPresent(option -> remote.put("session_expiry_s", Math.max(1, option.number(0))));
+        use("cleansession").filter(Directive::isTrue).ifPresent(option -> {
+            remote.put("session_expiry_s", 1);
+            remote.comment(
+                    option.describe(
+                            "WARNING: with MQTT 5 the remote session expires after 1 s offline; with 3.1.1 it persists. Outgoing messages are always queued"));
+        });
+    }
+
+    private HoconSection bridge(String suffix, Mapping mapping, List<TopicRule> group) {
+        HoconSection bridge = new HoconSection("bridges", name + suffix);
+        if (mapping.outgoing()) {
+            bridge.put("remote", name);
+            bridge.put(
+                    "proto_ver",
+                    bidirectional
+                            ? "v5"
+                            : use("bridge_protocol_version")
+                                    .map(ConnectionConverter::version)
+                                    .orElse("v4"));
+            bridge.put("clientid_prefix", clientId + suffix + "-");
+            use("keepalive_interval").ifPresent(option -> bridge.put("keepalive_s", option.number(0)));
+            use("bridge_outgoing_retain")
+                    .filter(option -> !option.isTrue())
+                    .ifPresent(option -> bridge.put("remote_retain", false));
+        } else {
+            bridge.put("source", name);
+            bridge.put("remote", "local");
+            bridge.put("proto_ver", "v5");
+        }
+        bridge.put(
+                "filter_topic", group.stream().map(TopicRule::filter).distinct().toList());
+        if (!mapping.stripPrefix().isEmpty()) {
+            bridge.put("strip_prefix", mapping.stripPrefix());
+        }
+        bridge.put("remote_topic", mapping.template());
+        convertQos(bridge, group);
+        if (bidirectional) {
+            bridge.put("site", clientId);
+        }
+        // mosquitto keeps the order across topics.
+        bridge.put("pool_size", 1);
+        bridge.put("buffer_pool_size", 1);
+        return bridge;
+    }
+
+    private static void convertQos(HoconSection bridge, List<TopicRule> group) {
+        int qos = group.stream().mapToInt(TopicRule::qos).max().orElseThrow();
+        group.stream()
+                .filter(rule -> rule.qos() < qos)
+                .forEach(rule -> bridge.comment(rule.directive()
+                        .describe("forwarded with up to QoS " + qos + ", like the bridge's other topics")));
+        if (qos == 0) {
+            bridge.comment("QoS 0 can lose messages in flight. Remove remote_qos to keep each message's own QoS.");
+            bridge.put("remote_qos", 0);
+        } else if (qos == 1) {
+            bridge.put("remote_qos", "at_most_1");
+        }
+    }
+
+    private static String version(Directive option) {
+        return switch (option.words().get(0)) {
+            case "mqttv31" -> "v3";
+            case "mqttv311" -> "v4";
+            case "mqttv50" -> "v5";
+            default -> throw option.invalid("expected mqttv31, mqttv311 or mqttv50");
+        };
+    }
+
+    private void copyText(String option, String key) {
+        use(option).ifPresent(directive -> remote.put(key, directive.value()));
+    }
+
+    private Optional<Directive> use(String option) {
+        used.add(option);
+        return connection.last(option);
+    }
+
+    private static String difference(String option) {
+        return switch (option) {
+            case "remote_clientid" ->
+                "WARNING: used as a prefix; a broker that requires this exact client ID will reject the connections";
+            case "cleansession", "local_cleansession" -> "outgoing messages are always queued on disk";
+            case "local_clientid" -> "replaced by local.clientid_prefix and the bridge name";
+            case "notifications", "notifications_local_only", "notification_topic" ->
+                "see notify.at and notify.topic, which publish a retained JSON status";
+            case "start_type", "idle_timeout", "threshold" -> "bridges are always connected";
+            case "restart_timeout" -> "reconnects use a backoff of 1 to 60 s";
+            case "try_private", "bridge_attempt_unsubscribe", "bridge_reload_type" -> "not needed";
+            case "bridge_capath" -> "not read; the JVM's trust store is used unless ssl.cacertfile names a PEM bundle";
+            case "bridge_psk", "bridge_identity" -> "WARNING: TLS-PSK is not supported; the remote needs a certificate";
+            case "bridge_tls_version" -> "the highest common TLS version is used";
+            default -> "not imported";
+        };
+    }
+}

@@ -1,0 +1,116 @@
+package dev.mqttdq.cli.mosquitto;
+
+import dev.mqttdq.cli.mosquitto.MosquittoConfig.Section;
+import dev.mqttdq.config.ServerAddress;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Converts the bridges of a mosquitto.conf into a HOCON configuration that uses that mosquitto as its local broker. */
+public final class MosquittoImport {
+
+    private MosquittoImport() {}
+
+    /**
+     * Returns the configuration, with a comment for each difference in behaviour.
+     *
+     * @param host this machine's name, from which mosquitto derives default client IDs
+     * @throws IllegalArgumentException if a line is invalid or there is no bridge
+     */
+    public static String convert(Path file, String host) throws IOException {
+        MosquittoConfig config = MosquittoConfig.parse(file);
+        if (config.connections().isEmpty()) {
+            throw new IllegalArgumentException("the file has no connection section");
+        }
+        List<HoconSection> sections = new ArrayList<>(List.of(local(config)));
+        Set<String> names = new HashSet<>(Set.of("local"));
+        for (Section connection : config.connections()) {
+            String base = String.join("-", connection.header().words()).replaceAll("[^A-Za-z0-9_-]|^$", "-");
+            String name = base;
+            for (int number = 2; !names.add(name); number++) {
+                name = base + "-" + number;
+            }
+            sections.addAll(new ConnectionConverter(connection, name, host).convert());
+        }
+        return sections.stream().map(HoconSection::toString).collect(Collectors.joining("\n"));
+    }
+
+    private static HoconSection local(MosquittoConfig config) {
+        HoconSection local = new HoconSection("local");
+        local.put("server", "localhost:1883");
+        Optional<Section> listener = config.listeners().stream()
+                .filter(one -> one.header().number(0) > 0)
+                .min(Comparator.comparing(MosquittoImport::usesTls).thenComparing(MosquittoImport::usesWebSocket));
+        if (listener.isPresent()) {
+            connectTo(listener.get(), local);
+        } else if (!config.listeners().isEmpty()) {
+            local.comment("WARNING: Unix sockets are not supported. Add 'listener 1883 127.0.0.1' to mosquitto.conf.");
+        }
+        boolean hasUser = copyCredential(config, "username", local);
+        copyCredential(config, "password", local);
+        boolean anonymous = listener.flatMap(one -> one.last("allow_anonymous"))
+                .or(() -> config.global().last("allow_anonymous"))
+                .map(Directive::isTrue)
+                .orElse(config.listeners().isEmpty());
+        if (!anonymous && !hasUser) {
+            local.comment("WARNING: this listener requires authentication. Set local.username and local.password.");
+        }
+        if (config.connections().stream()
+                .flatMap(one -> one.all("topic"))
+                .flatMap(TopicRule::parse)
+                .anyMatch(TopicRule::outgoing)) {
+            local.put("retain_handling", 1);
+        }
+        return local;
+    }
+
+    private static void connectTo(Section listener, HoconSection local) {
+        List<String> words = listener.header().words();
+        String host = words.size() < 2 || Set.of("0.0.0.0", "::", "127.0.0.1").contains(words.get(1))
+                ? "localhost"
+                : words.get(1);
+        local.put("server", new ServerAddress(host, listener.header().number(0)).written());
+        if (usesWebSocket(listener)) {
+            local.put("transport", "ws");
+        }
+        if (usesTls(listener)) {
+            local.put("ssl.enable", true);
+            local.put("ssl.verify", "verify_peer");
+            listener.last("cafile").ifPresent(option -> local.put("ssl.cacertfile", option.value()));
+            local.comment(
+                    listener.header()
+                            .describe(
+                                    "WARNING: uses TLS; local.server must match its certificate, and it may require a client certificate"));
+        }
+    }
+
+    private static boolean usesTls(Section listener) {
+        return listener.last("certfile").or(() -> listener.last("psk_hint")).isPresent();
+    }
+
+    private static boolean usesWebSocket(Section listener) {
+        return listener.last("protocol")
+                .filter(option -> option.words().contains("websockets"))
+                .isPresent();
+    }
+
+    private static boolean copyCredential(MosquittoConfig config, String key, HoconSection local) {
+        List<Directive> options = config.connections().stream()
+                .flatMap(one -> one.last("local_" + key).stream())
+                .toList();
+        for (Directive option : options) {
+            if (option.value().equals(options.get(0).value())) {
+                local.put(key, option.value());
+            } else {
+                local.comment(option.describe("WARNING: not imported; all bridges share the local credentials"));
+            }
+        }
+        return !options.isEmpty();
+    }
+}

@@ -1,0 +1,145 @@
+package dev.mqttdq.cli.mosquitto;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.config.Route;
+import dev.mqttdq.config.SslSettings;
+import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.message.Qos;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class MosquittoImportTest {
+
+    private static final String BRIDGE = "connection hq\naddress hq.example\n";
+
+    @TempDir
+    Path directory;
+
+    private String convert(String text) throws IOException {
+        return MosquittoImport.convert(Files.writeString(directory.resolve("m.conf"), text.replace(';', '\n')), "gw");
+    }
+
+    private Configuration load(String text) throws IOException {
+        return ConfigurationLoader.ofFile(
+                Files.writeString(directory.resolve("out.conf"), convert(text)), name -> null);
+    }
+
+    private BrokerSettings remote(String options) throws IOException {
+        return Objects.requireNonNull(load(BRIDGE + options).remotes().get("hq"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "bridge_capath /certs",
+                "bridge_cafile ca.pem",
+                "bridge_tls_use_os_certs true # system",
+                "bridge_psk c0ffee"
+            })
+    void neverTurnsTlsOff(String option) throws IOException {
+        assertThat(remote(option).ssl())
+                .extracting(SslSettings::enable, SslSettings::verify)
+                .containsExactly(true, SslSettings.Verify.VERIFY_PEER);
+        assertThat(convert(BRIDGE + option)).doesNotContain("c0ffee");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "bridge_ciphers A",
+                "bridge_future_option 1",
+                "bridge_alpn mqtt",
+                "bridge_receive_maximum 5",
+                "round_robin true",
+                "remote_clientid pump"
+            })
+    void commentsOnEveryOptionThatItDoesNotKeep(String option) throws IOException {
+        assertThat(convert(BRIDGE + option + ";topic a out")).contains("# m.conf:3: " + option + ": ");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            topic a/# out 1 # all of a      | local | a/1      | a/1
+            topic # OUT #everything         | local | b        | b
+            topic # out 1 x/ #note          | local | x/b      | b
+            topic "hall 1/#" out 1 "" s/    | local | hall 1/t | s/hall 1/t
+            topic /r/# both 1 "" s7         | hq    | s7/r/1   | /r/1
+            topic /r/# both 1 "" s7         | local | /r/1     | s7/r/1
+            topic y/+ out 1 old- new-       | local | old-y/1  | new-y/1
+            """)
+    void mapsTopics(String line, String broker, String topic, String expected) throws IOException {
+        assertThat(Route.of(load(BRIDGE + line), topic, broker))
+                .extracting(Route::remoteTopic)
+                .containsExactly(expected);
+    }
+
+    @Test
+    void replacesAnyPrefixAsPlainText() throws IOException {
+        Random random = new Random(7);
+        List<String> prefixes = List.of("", "a", "a/", "/", "a/b", "/a/");
+        List<String> patterns = List.of("x", "x/#", "/x/+", "x/+/y", "/#");
+        for (int round = 0; round < 60; round++) {
+            String local = prefixes.get(random.nextInt(prefixes.size()));
+            String remote = prefixes.get(random.nextInt(prefixes.size()));
+            String pattern = patterns.get(random.nextInt(patterns.size()));
+            String topic = pattern.replaceAll("[+#]", "1");
+            mapsTopics(
+                    "topic %s out 1 \"%s\" \"%s\"".formatted(pattern, local, remote),
+                    "local",
+                    local + topic,
+                    remote + topic);
+        }
+    }
+
+    @Test
+    void keepsTheSubscriptionOptions() throws IOException {
+        BrokerSettings remote = remote(
+                "topic a in 1;bridge_protocol_version mqttv311;keepalive_interval 20 # s;remote_username u;remote_password a #b;address ::1:1999 # lab");
+
+        assertThat(remote.subscribeQos()).isEqualTo(Qos.AT_LEAST_ONCE);
+        assertThat(remote.protoVer()).isEqualTo(ProtocolVersion.V4);
+        assertThat(remote.keepalive()).hasSeconds(20);
+        assertThat(remote.password().value()).isEqualTo("a #b");
+        assertThat(remote.server()).isEqualTo("[::1]:1999");
+        assertThat(remote("topic a in 1;cleansession true").sessionExpiry()).hasSeconds(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "listener 0 /run/m.sock;listener 1900, localhost:1900, requires authentication",
+        "listener 8883;certfile c;listener 9001;protocol websockets;listener 1900 192.0.2.1, 192.0.2.1:1900, requires authentication",
+        "listener 8883;certfile c, localhost:8883, uses TLS",
+        "listener 0 /run/m.sock, localhost:1883, Unix sockets"
+    })
+    void choosesAUsableListener(String listeners, String server, String warning) throws IOException {
+        assertThat(load(listeners + ";" + BRIDGE).local().server()).isEqualTo(server);
+        assertThat(convert(listeners + ";" + BRIDGE)).contains(warning);
+    }
+
+    @Test
+    void warnsOfLoopsOnlyForBidirectionalTopics() throws IOException {
+        assertThat(convert(BRIDGE + "topic a/# out;topic a/b in")).contains("BEFORE you start mqtt-dq");
+        assertThat(convert(BRIDGE + "topic a/# out;topic b/# in")).doesNotContain("WARNING");
+    }
+
+    @Test
+    void namesTheLineOfAMissingDirectory() {
+        assertThatThrownBy(() -> convert("include_dir absent.d"))
+                .hasMessageStartingWith("m.conf:1: include_dir absent.d")
+                .hasMessageEndingWith("does not exist");
+    }
+}
