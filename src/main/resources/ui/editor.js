@@ -159,5 +159,5 @@ function Plan({change, bridges, source}) {
       ${steps.length === 0 && html`<li>No bridge is affected.</li>`}
       ${change.notices.map(notice => html`<li key=${notice}>${notice}</li>`)}
     </ul>
-    <p>${source} will be rewritten without its comments. The last ten versions are kept.</p>`;
+    <p>${source} will be updated. YAML files lose their comments. The last ten versions are kept.</p>`;
 }

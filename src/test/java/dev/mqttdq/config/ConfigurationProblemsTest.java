@@ -24,7 +24,7 @@ class ConfigurationProblemsTest {
                   a { remote = nowhere, filter_topic = "x/#/y", remote_topic = "up/#", pool_size = 0, max_inflite = 1 }
                   b { enable = maybe, keepalive_s = "${EMQXDQ_KEEPALIVE}" }
                 }
-                remotes { r { server = "mqtts://remote.example.com", ssl.certfile = "c.pem" } }
+                remotes { r { server = "amqps://remote.example.com", ssl.certfile = "c.pem" } }
                 remote { }
                 """);
 
@@ -71,16 +71,16 @@ class ConfigurationProblemsTest {
     @ValueSource(
             strings = {
                 "enable = 1",
-                "enable = \"yes\"",
+                "enable = \"y\"",
                 "remote = 7",
                 "proto_ver = v6",
-                "proto_ver = \"V4\"",
+                "proto_ver = 3",
                 "clientid_prefix = 7",
                 "clientid_prefix = \"a\\u0000b\"",
                 "keepalive_s = -1",
                 "keepalive_s = 65536",
                 "keepalive_s = 1.5",
-                "keepalive_s = 60s",
+                "keepalive_s = 1500ms",
                 "keepalive_s = true",
                 "keepalive_s = []",
                 "pool_size = 0",
@@ -127,7 +127,7 @@ class ConfigurationProblemsTest {
     @ValueSource(
             strings = {
                 "server = \"\"",
-                "server = \"mqtt://host\"",
+                "server = \"http://host\"",
                 "server = \"host:0\"",
                 "server = \"host:65536\"",
                 "server = \"host:\"",
@@ -188,14 +188,7 @@ class ConfigurationProblemsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "peers,a",
-        "peers,a:1;b:2",
-        "timeout-ms,0",
-        "share-group,a/b",
-        "share-group,''",
-        "enabled,yes",
-        "peer,a:1"
+    @CsvSource({"peers,a", "peers,a:1;b:2", "timeout-ms,0", "share-group,a/b", "share-group,''", "enabled,y", "peer,a:1"
     })
     void refusesClusterProperty(String key, String value) {
         assertThat(ConfigurationSources.hocon("")

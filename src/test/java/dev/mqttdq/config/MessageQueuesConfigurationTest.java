@@ -244,7 +244,7 @@ class MessageQueuesConfigurationTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "enable = yes                                | queues.enable: must be true, false or auto, not 'yes'",
+                "enable = yep                                | queues.enable: must be true, false or auto, not 'yep'",
                 "enabled = true                              | queues.enabled: unknown key, the nearest known one is 'enable'",
                 "gc_interval = 1ms                           | queues.gc_interval: must be a duration",
                 "max_queue_count = 0                         | queues.max_queue_count: must be an integer from 1",

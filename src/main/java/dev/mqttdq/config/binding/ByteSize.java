@@ -10,10 +10,10 @@ import java.util.regex.Pattern;
 public final class ByteSize {
 
     /** In the order of their sizes, each a shift by ten bits. */
-    private static final String UNITS = " KMG";
+    private static final String UNITS = " KMGT";
 
-    private static final Pattern SIZE =
-            Pattern.compile("(\\d{1,19}|\\d{1,19}\\.\\d{1,9}(?= *[KMG]))(?: *([KMG])B)?", Pattern.CASE_INSENSITIVE);
+    private static final Pattern SIZE = Pattern.compile(
+            "(\\d{1,19}|\\d{1,19}\\.\\d{1,9}(?= *[KMGT]))(?: *(?:([KMGT])(?:iB?|B)|B))?", Pattern.CASE_INSENSITIVE);
 
     private ByteSize() {}
 
@@ -33,7 +33,7 @@ public final class ByteSize {
 
     /** The shortest exact way to write a size. */
     public static String format(long bytes) {
-        int unit = bytes == 0 ? 0 : Math.min(Long.numberOfTrailingZeros(bytes) / 10, UNITS.length() - 1);
+        int unit = bytes == 0 ? 0 : Math.min(Long.numberOfTrailingZeros(bytes) / 10, UNITS.indexOf('G'));
         return unit == 0 ? Long.toString(bytes) : (bytes >> 10 * unit) + UNITS.substring(unit, unit + 1) + "B";
     }
 }

@@ -7,6 +7,7 @@ import dev.mqttdq.config.Secret;
 import dev.mqttdq.message.NearestName;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -59,9 +60,12 @@ public final class Findings {
     }
 
     public static String unknown(String key, Collection<String> known) {
+        if (key.matches("mqtt[-_]?dq(\\..*)?")) {
+            return "unknown key; remove the mqtt-dq level, which only Spring properties have";
+        }
         return NearestName.similar(key, known)
                 .map(nearest -> "unknown key, the nearest known one is '" + nearest + "'")
-                .orElseGet(() -> "unknown key; valid keys are " + String.join(", ", known));
+                .orElseGet(() -> "unknown key; valid keys are " + String.join(", ", new LinkedHashSet<>(known)));
     }
 
     /** A value as it may appear in a log: on one line, not too long, without credentials of an address. */

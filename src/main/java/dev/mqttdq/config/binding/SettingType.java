@@ -64,7 +64,7 @@ public record SettingType(
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
     public static final SettingType BOOLEAN = new SettingType(Kind.BOOLEAN, "must be true or false", raw -> {
-        String text = raw.toString().toLowerCase(Locale.ROOT);
+        String text = Spellings.word(raw, List.of());
         return text.equals("true") || text.equals("false") ? Boolean.valueOf(text) : refuse("must be true or false");
     });
 
@@ -203,8 +203,9 @@ public record SettingType(
         String message = kind == Kind.CHOICE ? "must be " + sentence(left) : pattern.message();
         // What a filter must not be is no description of what it is.
         return new SettingType(kind, type == TopicFilter.class ? allowed : message, min, max, left, raw -> {
-            Object value = kind == Kind.CHOICE && !left.contains(raw.toString()) ? refuse(message) : parser.apply(raw);
-            return regexp.matcher(raw.toString()).matches() ? value : refuse(message);
+            String text = kind == Kind.CHOICE ? Spellings.word(raw, choices) : raw.toString();
+            Object value = kind == Kind.CHOICE && !left.contains(text) ? refuse(message) : parser.apply(raw);
+            return regexp.matcher(text).matches() ? value : refuse(message);
         });
     }
 
@@ -220,9 +221,20 @@ public record SettingType(
         String allowed = "must be an integer " + range + unit;
         return new SettingType(Kind.INTEGER, allowed, min, max, List.of(), raw -> {
             String text = raw.toString();
-            long number = text.matches("-?\\d{1,18}") ? Long.parseLong(text) : Long.MIN_VALUE;
+            long number = text.matches("-?\\d{1,18}") ? Long.parseLong(text) : inUnits(text, parser.apply(1));
             return number < min || number > max ? refuse(allowed) : parser.apply(number);
         });
+    }
+
+    /** A duration as a whole number of the setting's unit, or a value below every minimum. */
+    private static long inUnits(String text, Object unit) {
+        if (!(unit instanceof Duration step) || text.isBlank()) {
+            return Long.MIN_VALUE;
+        }
+        return Spellings.duration(text)
+                .filter(duration -> duration.abs().compareTo(LONGEST) <= 0 && duration.toNanos() % step.toNanos() == 0)
+                .map(duration -> duration.dividedBy(step))
+                .orElse(Long.MIN_VALUE);
     }
 
     private static SettingType duration(Duration min) {
@@ -230,13 +242,9 @@ public record SettingType(
                 + DurationFormatterUtils.print(min, Style.COMPOSITE) + " and at most " + LONGEST.toDays() + "d";
         return new SettingType(Kind.DURATION, allowed, raw -> {
             String text = raw.toString().strip().toLowerCase(Locale.ROOT);
-            try {
-                Duration duration =
-                        DurationFormatterUtils.parse(text.matches("\\d+") ? text + "ms" : text, Style.COMPOSITE);
-                return duration.compareTo(min) < 0 || duration.compareTo(LONGEST) > 0 ? refuse(allowed) : duration;
-            } catch (IllegalArgumentException e) {
-                return refuse(allowed);
-            }
+            return Spellings.duration(text.matches("\\d+") ? text + "ms" : text)
+                    .filter(duration -> duration.compareTo(min) >= 0 && duration.compareTo(LONGEST) <= 0)
+                    .orElseThrow(() -> new IllegalArgumentException(allowed));
         });
     }
 
@@ -263,7 +271,7 @@ public record SettingType(
         List<String> labels = List.copyOf(choices.keySet());
         String allowed = "must be " + sentence(labels);
         return new SettingType(Kind.CHOICE, allowed, null, null, labels, raw -> {
-            Object chosen = choices.get(raw.toString());
+            Object chosen = choices.get(Spellings.word(raw, labels));
             return chosen == null ? refuse(allowed) : chosen;
         });
     }

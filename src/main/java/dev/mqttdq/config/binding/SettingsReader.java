@@ -77,7 +77,9 @@ public final class SettingsReader {
      * @param path where that stands
      * @param given the components that are no settings
      */
-    public <R> R read(Settings<R> settings, Map<String, Object> tree, String path, Map<String, ?> given) {
+    public <R> R read(Settings<R> settings, Map<String, Object> written, String path, Map<String, ?> given) {
+        Map<String, Object> tree = new HashMap<>(written);
+        Spellings.expandUrl(tree, path.isEmpty() ? "local." : "", path, findings);
         Map<String, Object> values = new HashMap<>(given);
         publisherIsTold |= !tree.getOrDefault("queues.from_property", "").equals("");
         String name = String.valueOf(given.get("name"));
@@ -164,6 +166,9 @@ public final class SettingsReader {
             }
             if (value != null) {
                 Object parsed = parsed(setting, value, key);
+                if (!variables.containsKey(key) && type.kind() != SettingType.Kind.SECRET) {
+                    Spellings.warnOfMissingUnit(key, value, findings);
+                }
                 if (!value.equals("") || setting.byDefault().isEmpty()) {
                     return parsed;
                 }

@@ -25,6 +25,9 @@ public final class SettingsTree {
 
     public static Map<String, Object> of(Settings<?> settings, Map<?, ?> tree, Findings findings) {
         Map<String, Object> values = new LinkedHashMap<>();
+        if (tree instanceof ParsedFile file) {
+            file.warnings().forEach(findings::warn);
+        }
         new SettingsTree(findings).add(settings, "", tree, values, "");
         return values;
     }

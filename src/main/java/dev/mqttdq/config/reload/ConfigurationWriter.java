@@ -4,13 +4,16 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.Spellings;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.source.ConfigFile;
 import dev.mqttdq.config.source.ConfigFileFormats;
+import dev.mqttdq.config.source.HoconEditor;
 import dev.mqttdq.file.VersionedFile;
 import java.io.IOException;
 import java.time.Instant;
@@ -228,9 +231,46 @@ public final class ConfigurationWriter {
         PresentValues values = new PresentValues(present(), service.fileInForce(), service.current());
         values.complete(wanted);
         values.checkPasswords(given, wanted, loader.load(wanted), loader::resolve);
-        return asItStands && wanted.equals(given)
-                ? text
-                : ConfigFileFormats.render(name(), SettingsTree.nested(Settings.OF_FILE, wanted));
+        if (asItStands && wanted.equals(given)) {
+            return text;
+        }
+        // JSON has no comments of its own, so it is applied to the file's text.
+        return edited(asItStands && !text.stripLeading().startsWith("{") ? text : fileText(), wanted)
+                .orElseGet(() -> ConfigFileFormats.render(name(), SettingsTree.nested(Settings.OF_FILE, wanted)));
+    }
+
+    /** The HOCON text with only the necessary edits. Empty unless it means exactly the wanted configuration. */
+    private Optional<String> edited(String original, Map<String, Object> wanted) {
+        if (original.isBlank() || !ConfigFileFormats.mayBeHocon(name())) {
+            return Optional.empty();
+        }
+        try {
+            Map<String, Object> present =
+                    SettingsTree.of(Settings.OF_FILE, ConfigFileFormats.parse(name(), original), new Findings());
+            Map<String, Object> tree =
+                    SettingsTree.nested(Settings.OF_FILE, Spellings.retain(Settings.OF_FILE, present, wanted));
+            // The second pass restores values that the first one changed through a substitution.
+            return HoconEditor.edit(original, tree)
+                    .flatMap(result -> HoconEditor.edit(result, tree))
+                    .filter(result -> !ConfigFileFormats.parse(name(), result).isEmpty()
+                            && load(result)
+                                    .with(List.of())
+                                    .equals(loader.load(wanted).with(List.of())));
+        } catch (InvalidConfigurationException e) {
+            log.debug("Cannot edit the configuration file in place; rewriting it", e);
+            return Optional.empty();
+        }
+    }
+
+    private String fileText() {
+        try {
+            return loader.configFile().isEmpty()
+                    ? ""
+                    : RegularFile.text(loader.configFile().get().path());
+        } catch (IOException e) {
+            log.debug("Cannot read the configuration file; rewriting it", e);
+            return "";
+        }
     }
 
     /** What stands in the file now; what stood there before where that makes no sense as a whole. */

@@ -27,6 +27,22 @@ public final class ConfigFileFormats {
 
     private static final int VALUES = 1_000_000;
 
+    /** Fragments of SnakeYAML's messages, and our explanation of each. */
+    private static final List<Map.Entry<String, String>> YAML_CAUSES = List.of(
+            Map.entry("duplicate key", "a key is repeated"),
+            Map.entry("(TAB)", "indent with spaces, not tabs"),
+            Map.entry("escape", "invalid escape sequence; use single quotes around backslashes"),
+            Map.entry("quoted scalar", "a quote is not closed"),
+            Map.entry("mapping values are not allowed", "unexpected ':'; check the indentation, or quote the value"),
+            Map.entry("expected ':'", "a key needs ': ' after it"),
+            Map.entry("cannot start any token", "quote a value that starts with a special character"),
+            Map.entry("undefined alias", "quote a value that starts with '*'"),
+            Map.entry(" tag", "tags are not supported; quote a value that starts with '!'"),
+            Map.entry("single document", "only one document is allowed"),
+            Map.entry("a flow", "a bracket or comma is missing, or a value inside brackets needs quotes"),
+            Map.entry("a block", "the indentation is inconsistent"),
+            Map.entry("exceed", "it is too large or too deeply nested"));
+
     private ConfigFileFormats() {}
 
     /**
@@ -92,8 +108,24 @@ public final class ConfigFileFormats {
             String line = isPlaced
                     ? "line " + (((MarkedYAMLException) e).getProblemMark().getLine() + 1) + " "
                     : "";
-            throw new ConfigSyntaxException(line + "must be valid YAML without repeated keys");
+            throw new ConfigSyntaxException(line + "must be valid YAML: " + yamlCause(e));
         }
+    }
+
+    private static String yamlCause(YAMLException failure) {
+        String problem = failure instanceof MarkedYAMLException marked
+                ? marked.getContext() + " " + marked.getProblem()
+                : String.valueOf(failure.getMessage());
+        return YAML_CAUSES.stream()
+                .filter(cause -> problem.contains(cause.getKey()))
+                .map(Map.Entry::getValue)
+                .findFirst()
+                .orElse("check the syntax");
+    }
+
+    /** Whether a file of this name can be HOCON with comments. */
+    public static boolean mayBeHocon(String fileName) {
+        return !isYaml(fileName) && !fileName.toLowerCase(Locale.ROOT).endsWith(".json");
     }
 
     /** The libraries have no limits for everything that can be nested. */

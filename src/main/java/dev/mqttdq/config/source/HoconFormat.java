@@ -12,6 +12,7 @@ import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigSyntax;
 import com.typesafe.config.ConfigValueFactory;
+import dev.mqttdq.config.binding.ParsedFile;
 import java.lang.reflect.Proxy;
 import java.util.Map;
 
@@ -39,7 +40,9 @@ final class HoconFormat {
                     text,
                     ConfigParseOptions.defaults().setSyntax(ConfigSyntax.CONF).setIncluder(NO_INCLUDES));
             Substitutions.check(parsed);
-            return parsed.resolve(ConfigResolveOptions.noSystem()).root().unwrapped();
+            Map<String, Object> tree =
+                    parsed.resolve(ConfigResolveOptions.noSystem()).root().unwrapped();
+            return new ParsedFile(tree, HoconWarnings.find(text, tree.keySet()));
         } catch (ConfigException.UnresolvedSubstitution e) {
             throw new ConfigSyntaxException(
                     line(e) + "must not contain an unresolved ${...} substitution; quote it if it is literal text");

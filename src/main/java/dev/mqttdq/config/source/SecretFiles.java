@@ -3,7 +3,6 @@ package dev.mqttdq.config.source;
 import dev.mqttdq.config.RegularFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Function;
@@ -26,7 +25,7 @@ public final class SecretFiles {
 
     /** What a file holds, without a line break at the end. */
     public static String text(Path file) throws IOException {
-        return new String(RegularFile.read(file), StandardCharsets.UTF_8).replaceFirst("\\R\\z", "");
+        return RegularFile.text(file).replaceFirst("\\R\\z", "");
     }
 
     static @Nullable String read(String name, Function<String, @Nullable String> system) {

@@ -118,6 +118,52 @@ class ConfigurationWriterTest {
     }
 
     @Test
+    void savingFromTheUiKeepsCommentsOrderAndSpelling() {
+        String text = """
+        # Uplink of hall 2
+        remotes.r { server = "h:1883", username = u, password = p }
+        bridges {
+          z {
+            remote = r
+            remote_topic = up  // agreed with the cloud team
+            filter_topic = "z/#"
+            pool_size = 4  # the default, on purpose
+            queue.max_age = 7 days
+            max_inflight = 10
+          }
+        }
+        bridges.old { remote = r, filter_topic = o, remote_topic = o }
+        """;
+        Fixture fixture = start("c.conf", text);
+
+        fixture.writer.write("""
+        {"generation": 1,
+         "remotes": {"r": {"server": "h:1883", "username": "u", "password": "******"}},
+         "bridges": {
+           "a": {"remote": "r", "filter_topic": ["a/#", "b"], "remote_topic": "${topic}"},
+           "z": {"remote": "r", "filter_topic": "z/#", "remote_topic": "up", "max_inflight": 20, "queue": {"max_age": 604800000}}}}
+        """, Optional.empty());
+
+        assertThat(fixture.file)
+                .content()
+                .startsWith(text.substring(0, text.indexOf("10")) + "20\n")
+                .doesNotContain("old");
+        assertThat(fixture.service.current().bridges()).containsOnlyKeys("a", "z");
+    }
+
+    @Test
+    void anEditDoesNotSpreadThroughASubstitution() {
+        Fixture fixture = start("c.conf", "# kept\nremotes.a.server = one\nremotes.b.server = ${remotes.a.server}\n");
+
+        fixture.writer.write("{generation: 1, remotes: {a: {server: two}, b: {server: one}}}", Optional.empty());
+
+        assertThat(fixture.service.current().remotes().values())
+                .extracting(BrokerSettings::server)
+                .containsExactly("two:1883", "one:1883");
+        assertThat(fixture.file).content().startsWith("# kept");
+    }
+
+    @Test
     void queuesStayWhereTheTextHasNone() {
         Fixture fixture = start("c.conf", PRESENT + """
                 queues {

@@ -1,0 +1,121 @@
+package dev.mqttdq.config.binding;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.springframework.format.annotation.DurationFormat.Style;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
+
+/** Alternative spellings of values. Only those with a single possible meaning are accepted. */
+public final class Spellings {
+
+    private static final Map<String, String> SYNONYMS = Map.of(
+            "on", "true", "yes", "true", "off", "false", "no", "false", "5", "v5", "5.0", "v5", "4", "v4", "3.1.1",
+            "v4", "3.1", "v3");
+    private static final Pattern UNIT = Pattern.compile(
+            "(?<=\\d) *+(?:(ms|millis(?:econds?)?)|(d(?:ays?)?|h(?:ours?|rs?)?|m(?:in(?:ute)?s?)?|s(?:ec(?:ond)?s?)?))(?![a-z]) *");
+    private static final Pattern URL = Pattern.compile("(?i)(mqtts?|tcp|ssl|tls|wss?)://([^/@]+)(/.*)?");
+
+    private Spellings() {}
+
+    /** The canonical form of a boolean or a choice. */
+    static String word(Object raw, Collection<String> choices) {
+        String text = raw.toString().toLowerCase(Locale.ROOT);
+        return choices.contains(text) ? text : SYNONYMS.getOrDefault(text, text);
+    }
+
+    /** Parses {@code 1h30m} or {@code 7 days}. Empty for a number without a unit. */
+    static Optional<Duration> duration(String text) {
+        String compact = UNIT.matcher(text.strip().toLowerCase(Locale.ROOT))
+                .replaceAll(unit -> unit.group(1) != null ? "ms" : unit.group(2).substring(0, 1));
+        try {
+            return Optional.of(DurationFormatterUtils.parse(compact, Style.COMPOSITE));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Replaces a URL at {@code prefix + "server"} with the address and the settings that its scheme implies. */
+    static void expandUrl(Map<String, Object> tree, String prefix, String path, Findings findings) {
+        Matcher url = URL.matcher(String.valueOf(tree.get(prefix + "server")));
+        if (!url.matches()) {
+            return;
+        }
+        String scheme = url.group(1).toLowerCase(Locale.ROOT);
+        Map<String, String> implied = new TreeMap<>(Map.of(
+                "ssl.enable",
+                Boolean.toString(scheme.matches("mqtts|ssl|tls|wss")),
+                "transport",
+                scheme.startsWith("ws") ? "ws" : "tcp"));
+        if (url.group(3) != null && scheme.startsWith("ws")) {
+            implied.put("path", url.group(3));
+        } else if (url.group(3) != null && !url.group(3).equals("/")) {
+            findings.refuse(SettingsTree.dotted(path, prefix + "server"), "can have a path only with ws:// or wss://");
+        }
+        tree.put(prefix + "server", url.group(2));
+        implied.forEach((key, value) -> {
+            Object explicit = tree.putIfAbsent(prefix + key, value);
+            if (explicit != null && !word(explicit, List.of()).equalsIgnoreCase(value)) {
+                findings.refuse(
+                        SettingsTree.dotted(path, prefix + key),
+                        "contradicts the " + scheme + ":// URL in server; remove one of them");
+            }
+        });
+    }
+
+    /** Warns of a limit so small that its author probably meant a larger unit, and would lose messages. */
+    static void warnOfMissingUnit(String key, Object raw, Findings findings) {
+        long number = raw.toString().matches("\\d{1,9}") ? Long.parseLong(raw.toString()) : 0;
+        // Whole seconds are what the API returns, and are evidently meant as milliseconds.
+        if (number % 1000 != 0 && number <= 604_800 && key.matches(".*\\.(max_age|data_retention_period)")) {
+            findings.warn("%s has no unit and is read as %d milliseconds; add a unit such as ms, s or d"
+                    .formatted(key, number));
+        } else if (number > 0
+                && number <= 10_240
+                && key.matches(".*\\.(max_total|max_message|dead_letter)_bytes|.*\\.max_packet_size")) {
+            findings.warn(
+                    "%s has no unit and is read as %d bytes; add a unit such as B, MB or GB".formatted(key, number));
+        }
+    }
+
+    /** Returns the wanted settings, spelled as in the present ones wherever both mean the same. Explicit defaults are kept. */
+    public static Map<String, Object> retain(
+            Settings<?> settings, Map<String, Object> present, Map<String, Object> wanted) {
+        Map<String, Object> result = new LinkedHashMap<>(wanted);
+        settings.byKey().forEach((key, setting) -> {
+            Object before = present.get(key);
+            Settings<?> item = setting.below();
+            if (item != null && setting.form() == Setting.Form.ITEMS && wanted.containsKey(key)) {
+                Map<String, Object> items = new LinkedHashMap<>(SettingsTree.map(wanted.get(key)));
+                items.replaceAll((name, values) ->
+                        retain(item, SettingsTree.map(SettingsTree.map(before).get(name)), SettingsTree.map(values)));
+                result.put(key, items);
+            } else if (before != null
+                    && setting.form() == Setting.Form.VALUE
+                    && meanTheSame(setting, before, wanted.getOrDefault(key, setting.byDefault()))) {
+                result.put(key, before);
+            }
+        });
+        return result;
+    }
+
+    private static boolean meanTheSame(Setting setting, Object one, Object other) {
+        Function<Object, Object> parser = Objects.requireNonNull(setting.type()).parser();
+        try {
+            // A unit that was just added is a change.
+            return !(one instanceof Number && other instanceof String text && !text.equals(setting.byDefault()))
+                    && parser.apply(one).equals(parser.apply(other));
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package dev.mqttdq.config.source;
+
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigRenderOptions;
+import com.typesafe.config.ConfigUtil;
+import com.typesafe.config.ConfigValueFactory;
+import com.typesafe.config.parser.ConfigDocument;
+import com.typesafe.config.parser.ConfigDocumentFactory;
+import dev.mqttdq.config.binding.SettingsTree;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/** Changes values in a HOCON text, keeping its comments, order and layout. */
+public final class HoconEditor {
+
+    /** Each edit copies the document. */
+    private static final int MAX_EDITS = 2_000;
+
+    private HoconEditor() {}
+
+    /**
+     * Returns the text edited towards the wanted tree, or empty if it cannot be edited. Substitutions can carry an edit to other
+     * values, so the caller must verify the result.
+     */
+    public static Optional<String> edit(String text, Map<String, Object> wanted) {
+        try {
+            List<UnaryOperator<ConfigDocument>> edits = new ArrayList<>();
+            compare("", HoconFormat.parse(text), wanted, edits);
+            if (edits.size() > MAX_EDITS) {
+                return Optional.empty();
+            }
+            ConfigDocument document = ConfigDocumentFactory.parseString(text.endsWith("\n") ? text : text + "\n");
+            for (UnaryOperator<ConfigDocument> edit : edits) {
+                document = edit.apply(document);
+            }
+            return Optional.of(document.render());
+        } catch (ConfigException | ConfigSyntaxException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static void compare(
+            String parent,
+            Map<String, Object> present,
+            Map<String, Object> wanted,
+            List<UnaryOperator<ConfigDocument>> edits) {
+        present.keySet().stream()
+                .filter(key -> !wanted.containsKey(key))
+                .forEach(key -> edits.add(document -> document.withoutPath(parent + ConfigUtil.joinPath(key))));
+        wanted.forEach((key, value) -> {
+            String path = parent + ConfigUtil.joinPath(key);
+            if (value instanceof Map<?, ?> && present.get(key) instanceof Map<?, ?> nested) {
+                compare(path + ".", SettingsTree.map(nested), SettingsTree.map(value), edits);
+            } else if (!value.equals(present.get(key))) {
+                edits.add(document -> document.withValueText(path, render(value)));
+            }
+        });
+    }
+
+    private static String render(Object value) {
+        return value instanceof Map<?, ?>
+                ? "{\n"
+                        + HoconFormat.render(SettingsTree.map(value), false)
+                                .replaceFirst("^\\{}", "")
+                                .indent(2) + "}"
+                : ConfigValueFactory.fromAnyRef(value).render(ConfigRenderOptions.concise());
+    }
+}

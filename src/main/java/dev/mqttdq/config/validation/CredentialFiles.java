@@ -1,0 +1,134 @@
+package dev.mqttdq.config.validation;
+
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.RegularFile;
+import dev.mqttdq.config.SslSettings;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.SignatureException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+import org.springframework.boot.ssl.pem.PemContent;
+
+/** Loads the certificate, key and password files of a configuration. Failures are warnings, because the files can be provided later. */
+public final class CredentialFiles {
+
+    private final Configuration configuration;
+    private final List<Notice> notices = new ArrayList<>();
+
+    private interface Loader<T> {
+        T load(Path file) throws IOException, GeneralSecurityException;
+    }
+
+    private CredentialFiles(Configuration configuration) {
+        this.configuration = configuration;
+    }
+
+    public static List<Notice> check(Configuration configuration) {
+        CredentialFiles files = new CredentialFiles(configuration);
+        configuration.brokers().forEach(files::checkBroker);
+        return files.notices;
+    }
+
+    private void checkBroker(BrokerSettings broker) {
+        load(broker.key() + ".username_file", broker.access().usernameFile(), RegularFile::text);
+        load(broker.key() + ".password_file", broker.access().passwordFile(), RegularFile::text);
+        SslSettings ssl = broker.ssl();
+        if (!ssl.enable()) {
+            return;
+        }
+        load(
+                broker.key() + ".ssl.cacertfile",
+                ssl.cacertfile(),
+                file -> pem(file).getCertificates());
+        Optional<X509Certificate> certificate =
+                load(broker.key() + ".ssl.certfile", ssl.certfile(), CredentialFiles::clientCertificate);
+        load(broker.key() + ".ssl.keyfile", ssl.keyfile(), file -> {
+            PrivateKey key = Objects.requireNonNull(pem(file).getPrivateKey());
+            if (certificate.isPresent() && !matches(key, certificate.get())) {
+                throw new IOException("the key does not match the first certificate in ssl.certfile");
+            }
+            return key;
+        });
+    }
+
+    private <T> Optional<T> load(String key, @Nullable Path file, Loader<T> loader) {
+        if (file == null) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(loader.load(file));
+        } catch (IOException | GeneralSecurityException | IllegalStateException | IllegalArgumentException e) {
+            String cause = e instanceof NoSuchFileException
+                    ? "it does not exist"
+                    : e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
+            notices.add(new Notice(
+                    Level.WARN,
+                    key + ": cannot use "
+                            + (file + ": " + cause)
+                                    .replace(file.toString(), configuration.shown(key, file.toString()))));
+            return Optional.empty();
+        }
+    }
+
+    private static X509Certificate clientCertificate(Path file) throws IOException {
+        X509Certificate certificate = pem(file).getCertificates().get(0);
+        try {
+            certificate.checkValidity();
+        } catch (CertificateException e) {
+            throw new IOException(
+                    "it is valid only from " + certificate.getNotBefore().toInstant() + " to "
+                            + certificate.getNotAfter().toInstant(),
+                    e);
+        }
+        return certificate;
+    }
+
+    private static PemContent pem(Path file) throws IOException {
+        String text = new String(RegularFile.read(file), StandardCharsets.UTF_8);
+        if (text.contains("BEGIN ENCRYPTED") || text.contains("4,ENCRYPTED")) {
+            throw new IOException("encrypted keys are not supported; decrypt it with 'openssl pkey'");
+        }
+        if (!PemContent.isPresentInText(text)) {
+            throw new IOException(
+                    "it is not in PEM format; convert DER with 'openssl x509' or 'openssl pkey', and PKCS#12 with 'openssl pkcs12'");
+        }
+        return Objects.requireNonNull(PemContent.of(text));
+    }
+
+    private static boolean matches(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
+        Signature signature = Signature.getInstance(
+                switch (key.getAlgorithm()) {
+                    case "RSA", "RSASSA-PSS" -> "SHA256withRSA";
+                    case "EC" -> "SHA256withECDSA";
+                    case "DSA" -> "SHA256withDSA";
+                    default -> key.getAlgorithm();
+                });
+        signature.initSign(key);
+        signature.update((byte) 1);
+        byte[] signed = signature.sign();
+        try {
+            signature.initVerify(certificate.getPublicKey());
+            signature.update((byte) 1);
+            return signature.verify(signed);
+        } catch (InvalidKeyException | SignatureException e) {
+            // The certificate's key has another type or size.
+            return false;
+        }
+    }
+}
