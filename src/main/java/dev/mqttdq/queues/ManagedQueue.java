@@ -229,7 +229,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         isOpening() ? "loading stored messages" : null,
                         problem(),
                         stored.problem(),
-                        session.problem(),
+                        session.problemOrWarning(),
                         paused ? "paused: messages are stored but not delivered" : null,
                         silent == 0
                                 ? null

@@ -9,6 +9,7 @@ import dev.mqttdq.config.reload.ConfigurationLoader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -96,7 +97,7 @@ class CommandLineTest {
     void tellsWhenNobodyTakesATopic() throws Exception {
         assertThat(run("route", file(GOOD), "$SYS/x")).isEqualTo(CommandLine.OK);
 
-        assertThat(text(out)).isEqualTo("no bridge takes $SYS/x\n");
+        assertThat(text(out)).isEqualTo("no bridge matches $SYS/x\n");
     }
 
     @Test
@@ -223,12 +224,58 @@ class CommandLineTest {
     @Test
     void tellsWhatItCanDoAndWhichReleaseItIs() {
         assertThat(run("--help")).isEqualTo(CommandLine.OK);
-        assertThat(text(out)).contains("--mqtt-dq.config-file=FILE", "route FILE TOPIC");
+        assertThat(text(out)).contains("--mqtt-dq.config-file=FILE", "route", "Exit codes");
+        assertThat(run("help", "route")).isEqualTo(CommandLine.OK);
+        assertThat(text(out)).contains("FILE TOPIC [BROKER]");
         out.reset();
 
         assertThat(run("version")).isEqualTo(CommandLine.OK);
         assertThat(text(out)).matches("mqtt-dq \\S.*\n");
         assertThat(text(err)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"check", "route", "import", "hash", "drain", "status", "messages", "messages export", "version"})
+    void everyCommandHasHelp(String command) {
+        assertThat(run((command + " --help").split(" "))).isEqualTo(CommandLine.OK);
+        assertThat(text(out)).startsWith("Usage: mqtt-dq " + command);
+    }
+
+    @Test
+    void generatesShellCompletion() {
+        assertThat(run("generate-completion")).isEqualTo(CommandLine.OK);
+        assertThat(text(out)).contains("complete -F", "--strict", "resend");
+    }
+
+    @Test
+    void strictCheckFailsOnWarnings() throws Exception {
+        assertThat(run("check", "--strict", file(GOOD))).isEqualTo(CommandLine.INVALID);
+        assertThat(run("check", file("remotes.a.server = h"), "--strict")).isEqualTo(CommandLine.OK);
+    }
+
+    @Test
+    void checksPropertiesOnRequest() throws Exception {
+        assertThat(run("check", file(GOOD), "--with-environment", "--mqtt-dq.bridges.all.pool_size=0"))
+                .isEqualTo(CommandLine.INVALID);
+        assertThat(text(err)).contains("bridges.all.pool_size");
+        assertThat(run("check", file(GOOD), "--strikt")).isEqualTo(CommandLine.USAGE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-x/1", "@x"})
+    void routesTopicsThatLookLikeOptions(String topic) throws Exception {
+        assertThat(run("route", file(GOOD), topic)).isEqualTo(CommandLine.OK);
+        assertThat(text(out)).contains("fwd/" + topic);
+    }
+
+    @Test
+    void importWritesUtf8InAnyLocale() throws Exception {
+        PrintStream ascii = new PrintStream(out, true, StandardCharsets.US_ASCII);
+        new CommandLine(InputStream.nullInputStream(), ascii, ascii, name -> null)
+                .run("import", file("connection a\naddress h\ntopic tür/#"));
+
+        assertThat(text(out)).contains("tür/#");
     }
 
     private int run(String... arguments) {

@@ -55,7 +55,7 @@ class DrainCommandIT {
 
             String password = variables.put("SPRING_SECURITY_USER_PASSWORD", "not-the-password");
             assertThat(run("drain", "--port=" + service.managementPort())).isEqualTo(CommandLine.UNREACHABLE);
-            assertThat(printed()).contains("refuses the login").doesNotContain("not-the-password");
+            assertThat(printed()).contains("Authentication failed").doesNotContain("not-the-password");
             variables.put("SPRING_SECURITY_USER_PASSWORD", password);
 
             assertThat(run("drain", "--if-leaving")).isEqualTo(CommandLine.OK);
@@ -108,7 +108,7 @@ class DrainCommandIT {
     void saysThatNobodyListens() {
         assertThat(run("drain", "--port=" + Ports.free())).isEqualTo(CommandLine.UNREACHABLE);
 
-        assertThat(printed()).startsWith("the service does not answer: nobody listens at http://localhost:");
+        assertThat(printed()).startsWith("Cannot reach the service at http://localhost:");
     }
 
     @Test

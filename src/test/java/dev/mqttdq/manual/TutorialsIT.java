@@ -49,11 +49,12 @@ class TutorialsIT {
             awaitMetric("emqx_bridge_mqtt_dq_bridge_enqueue_total", 1);
             shell.startJobs(steps.get(3));
             awaitMetric("emqx_bridge_mqtt_dq_bridge_publish_total", 1);
+            awaitMetric("mqtt_dq_connector_connected", 4);
 
             assertThat(shell.run(steps.get(4))).isEqualTo(page.blocks("text").get(0));
             assertThat(shell.run(String.join(
                             "", withFreePorts("docs/reference/cli.md").blocks("sh"))))
-                    .contains("is valid", "{bcrypt}");
+                    .contains("is valid", "{bcrypt}", "Status: ok", "Exported 0", "Resent 0");
         }
     }
 
@@ -79,7 +80,14 @@ class TutorialsIT {
 
     private UserShell shell() {
         return new UserShell(
-                directory, Map.of("SERVER_PORT", "" + port("8080"), "MANAGEMENT_SERVER_PORT", "" + managementPort));
+                directory,
+                Map.of(
+                        "SPRING_SECURITY_USER_PASSWORD",
+                        "password",
+                        "SERVER_PORT",
+                        "" + port("8080"),
+                        "MANAGEMENT_SERVER_PORT",
+                        "" + managementPort));
     }
 
     private int port(String documented) {

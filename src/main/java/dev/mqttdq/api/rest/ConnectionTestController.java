@@ -114,7 +114,8 @@ class ConnectionTestController {
         }
         BrokerSettings source = settings.source();
         Route way = way(configuration, settings, topic);
-        SessionSettings session = session(source, source.protoVer(), source.clientidPrefix());
+        SessionSettings session =
+                session(source, source.protoVer(), source.clientidPrefix()).negotiatingVersion();
         TestMessage message = bridges.follow(bridge);
         return inTurn(() -> {
             long deadLetters = now(bridge).deadLetters();

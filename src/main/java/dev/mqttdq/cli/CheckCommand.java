@@ -1,0 +1,68 @@
+package dev.mqttdq.cli;
+
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.config.reload.DeploymentCheck;
+import dev.mqttdq.config.validation.CredentialFiles;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(name = "check", description = "Validate a configuration file and its certificates.")
+final class CheckCommand implements Callable<Integer> {
+
+    private final Terminal terminal;
+
+    @Parameters(index = "0", paramLabel = "FILE", description = "Configuration file.")
+    Path file = Path.of("");
+
+    @Parameters(index = "1..*", paramLabel = "--PROPERTY=VALUE", description = "Properties for --with-environment.")
+    List<String> properties = new ArrayList<>();
+
+    @Option(names = "--strict", description = "Fail on warnings too.")
+    boolean strict;
+
+    @Option(
+            names = "--with-environment",
+            description = "Include Spring properties and environment variables, as the service does.")
+    boolean withEnvironment;
+
+    CheckCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() {
+        if (!withEnvironment && !properties.isEmpty()) {
+            throw new CommandFailure(
+                    CommandLine.USAGE, "Expected one file. Properties need --with-environment; see 'check --help'.");
+        }
+        Configuration configuration;
+        try {
+            configuration = withEnvironment
+                    ? DeploymentCheck.load(file, properties, terminal.variables())
+                    : ConfigurationLoader.ofFile(file, terminal.variables());
+        } catch (InvalidConfigurationException e) {
+            throw CommandFailure.invalid(file, e);
+        }
+        List<Notice> notices = new ArrayList<>(configuration.notices());
+        notices.addAll(CredentialFiles.check(configuration));
+        terminal.report(notices);
+        if (strict && !notices.isEmpty()) {
+            throw new CommandFailure(CommandLine.INVALID, file + " has warnings, which --strict does not allow");
+        }
+        terminal.out()
+                .printf(
+                        "%s is valid (bridges: %d, remotes: %d)%n",
+                        file,
+                        configuration.bridges().size(),
+                        configuration.remotes().size());
+        return CommandLine.OK;
+    }
+}

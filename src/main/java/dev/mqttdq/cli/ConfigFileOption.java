@@ -1,0 +1,98 @@
+package dev.mqttdq.cli;
+
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Problem;
+import dev.mqttdq.file.PrivateFiles;
+import dev.mqttdq.file.WholeFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationListener;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.MapPropertySource;
+
+/**
+ * Chooses the service's configuration file: {@code --config}, or else {@code mqtt-dq.config-file}, or else a default in the data
+ * directory. The default is created only for an otherwise unconfigured service, so that the web UI can save a first bridge.
+ */
+final class ConfigFileOption implements ApplicationListener<ApplicationEnvironmentPreparedEvent> {
+
+    private static final Logger log = LoggerFactory.getLogger(ConfigFileOption.class);
+    private static final String PROPERTY = "mqtt-dq.config-file";
+    private static final Pattern MANAGED = Pattern.compile(
+            "(?i)mqtt[-_.]?dq[._](bridges|remotes|queues|cluster|kubernetes).*|KUBERNETES_SERVICE_HOST");
+
+    @Override
+    public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
+        ConfigurableEnvironment environment = event.getEnvironment();
+        Stream.of(event.getArgs())
+                .map(argument -> argument.split("=", 2)[0])
+                .filter(name -> name.matches("--(?!(config|debug|trace)$)[\\w-]+"))
+                .forEach(name ->
+                        log.warn("Unknown option {}; settings have the form --mqtt-dq.NAME=VALUE, see --help", name));
+        fromArguments(List.of(event.getArgs()))
+                .or(() -> isService(event) ? defaultFile(environment) : Optional.empty())
+                .ifPresent(file -> environment
+                        .getPropertySources()
+                        .addFirst(new MapPropertySource("configFileOption", Map.of(PROPERTY, file))));
+    }
+
+    /** Other Spring applications, such as the one behind {@code check}, must not create files. */
+    private static boolean isService(ApplicationEnvironmentPreparedEvent event) {
+        return event.getSpringApplication().getAllSources().stream()
+                .anyMatch(source ->
+                        source instanceof Class<?> type && type.getPackageName().equals("dev.mqttdq"));
+    }
+
+    private static Optional<String> fromArguments(List<String> arguments) {
+        int flag = arguments.indexOf("--config");
+        Optional<String> file = flag >= 0
+                ? Optional.of(flag + 1 < arguments.size() ? arguments.get(flag + 1) : "")
+                : arguments.stream()
+                        .filter(argument -> argument.startsWith("--config="))
+                        .map(argument -> argument.split("=", 2)[1])
+                        .findFirst();
+        if (file.filter(name -> name.isEmpty() || name.startsWith("--")).isPresent()) {
+            throw new InvalidConfigurationException(
+                    List.of(new Problem("--config", null, "must be followed by a file name")));
+        }
+        return file;
+    }
+
+    private static Optional<String> defaultFile(ConfigurableEnvironment environment) {
+        Binder binder = Binder.get(environment);
+        if (binder.bind(PROPERTY, String.class).isBound()) {
+            return Optional.empty();
+        }
+        Path directory = Path.of(binder.bind("mqtt-dq.data-dir", String.class).orElse("./data"));
+        Path file = directory.resolve("mqtt-dq.conf");
+        if (Files.notExists(file) && !isManaged(environment)) {
+            try {
+                PrivateFiles.createDirectories(directory);
+                WholeFile.create(file).close();
+            } catch (IOException e) {
+                log.warn(
+                        "Cannot create {} ({}); pass a writable file with --config to edit bridges in the web UI",
+                        file,
+                        e.toString());
+            }
+        }
+        return Files.exists(file) ? Optional.of(file.toString()) : Optional.empty();
+    }
+
+    private static boolean isManaged(ConfigurableEnvironment environment) {
+        return environment.getPropertySources().stream()
+                .anyMatch(source -> source instanceof EnumerablePropertySource<?> properties
+                        && Stream.of(properties.getPropertyNames()).anyMatch(MANAGED.asMatchPredicate()));
+    }
+}

@@ -1,0 +1,33 @@
+package dev.mqttdq.cli;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import org.springframework.security.crypto.bcrypt.BCryptPasswordEncoder;
+import picocli.CommandLine.Command;
+
+/** Reads standard input, because other users can see a process's arguments. */
+@Command(name = "hash", description = "Print the bcrypt hash of a password from standard input.")
+final class HashCommand implements Runnable {
+
+    private final Terminal terminal;
+
+    HashCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public void run() {
+        try {
+            String password =
+                    new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8)).readLine();
+            if (password == null || password.isEmpty()) {
+                throw new CommandFailure(CommandLine.USAGE, "Expected a password on standard input.");
+            }
+            terminal.out().println("{bcrypt}" + new BCryptPasswordEncoder().encode(password));
+        } catch (IOException | IllegalArgumentException e) {
+            throw new CommandFailure(CommandLine.USAGE, "Cannot hash the password: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,36 @@
+package dev.mqttdq.cli;
+
+import dev.mqttdq.cli.mosquitto.MosquittoImport;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+@Command(name = "import", description = "Convert mosquitto's bridges and print the configuration.")
+final class ImportCommand implements Runnable {
+
+    private final Terminal terminal;
+
+    @Parameters(paramLabel = "MOSQUITTO.CONF", description = "mosquitto's configuration file.")
+    Path file = Path.of("");
+
+    ImportCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public void run() {
+        try {
+            String configuration =
+                    MosquittoImport.convert(file, InetAddress.getLocalHost().getHostName());
+            terminal.out().print(configuration);
+            if (configuration.contains("WARNING:")) {
+                // Written as a comment, so that the result is still valid if both streams go to one file.
+                terminal.err().println("# Review the WARNING comments in the result before you start the service.");
+            }
+        } catch (IOException | IllegalArgumentException e) {
+            throw new CommandFailure(CommandLine.INVALID, "cannot import " + file + ": " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,151 @@
+package dev.mqttdq.cli;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+@Command(name = "messages", description = "List, export or resend a running service's messages.")
+final class MessagesCommand {
+
+    /** The IDs of one page must fit into a request line. */
+    private static final int PAGE_SIZE = 200;
+
+    private static final int PROGRESS_STEP = 10_000;
+
+    private final Terminal terminal;
+
+    static final class Selection {
+        @Mixin
+        ServiceClient.Address address = new ServiceClient.Address();
+
+        @Parameters(paramLabel = "NAME", description = "Name of a bridge, or of a queue with --queue.")
+        String name = "";
+
+        @Option(names = "--queue", description = "NAME is a message queue.")
+        boolean queue;
+
+        @Option(names = "--topic", paramLabel = "FILTER", description = "Topic filter (default: all messages).")
+        String topic = "#";
+
+        String path() {
+            return (queue ? ServiceClient.API + "/queue/" : ServiceClient.BRIDGE_API + "/bridges/")
+                    + ServiceClient.encode(name) + "/messages";
+        }
+
+        String query(boolean dead) {
+            return "?state=" + (dead ? "dead" : "waiting") + "&topic=" + ServiceClient.encode(topic);
+        }
+    }
+
+    MessagesCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    @Command(name = "list", description = "List queued messages or dead letters.")
+    void list(
+            @Mixin Selection selection,
+            @Option(names = "--dead", description = "Select dead letters.") boolean dead,
+            @Option(
+                            names = "--limit",
+                            paramLabel = "N",
+                            defaultValue = "100",
+                            description = "Maximum number of messages (default: 100).")
+                    int limit,
+            @Option(names = "--json", description = "Print JSON, with up to 4 KB of each payload.") boolean json) {
+        if (limit < 1 || limit > 10_000) {
+            throw new CommandFailure(CommandLine.USAGE, "--limit must be 1 to 10000. Use 'messages export' for more.");
+        }
+        List<JsonNode> found = messages(selection, dead).limit(limit + 1L).toList();
+        Stream<JsonNode> shown = found.stream().limit(limit);
+        if (json) {
+            terminal.out()
+                    .println(JsonMapper.shared()
+                            .createArrayNode()
+                            .addAll(shown.toList())
+                            .toPrettyString());
+        } else {
+            terminal.table(
+                    List.of("ID", "TIME", "QOS", "BYTES", "TOPIC", "REASON"),
+                    shown.map(message -> StatusCommand.cells(message, "id", "time", "qos", "size", "topic", "reason")));
+        }
+        if (found.size() > limit) {
+            terminal.err().println("More messages match. Raise --limit, or use 'messages export'.");
+        }
+    }
+
+    @Command(name = "export", description = "Write all messages to standard output, one JSON object per line.")
+    void export(
+            @Mixin Selection selection, @Option(names = "--dead", description = "Select dead letters.") boolean dead) {
+        long count = 0;
+        try (BufferedReader lines = new BufferedReader(new InputStreamReader(
+                selection.address.client(terminal).open(selection.path() + "/export" + selection.query(dead), null),
+                StandardCharsets.UTF_8))) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                terminal.out().println(line);
+                if (terminal.out().checkError()) {
+                    throw new IOException("cannot write to standard output");
+                }
+                if (++count % PROGRESS_STEP == 0) {
+                    terminal.err().println("Exporting: " + count + " messages");
+                }
+            }
+        } catch (IOException e) {
+            throw new CommandFailure(
+                    CommandLine.INVALID, "The export is incomplete after " + count + " messages: " + e.getMessage(), e);
+        }
+        terminal.err().println("Exported " + count + " messages.");
+    }
+
+    @Command(name = "resend", description = "Move dead letters to the end of the queue.")
+    void resend(
+            @Mixin Selection selection,
+            @Option(names = "--id", paramLabel = "ID", description = "Resend only this message; can be repeated.")
+                    @Nullable
+                    List<String> chosen) {
+        // Collected first, so that a message that fails again is not resent in an endless loop.
+        List<String> ids = chosen != null
+                ? chosen
+                : messages(selection, true)
+                        .map(message -> message.path("id").asString())
+                        .toList();
+        ServiceClient service = selection.address.client(terminal);
+        long resent = 0;
+        for (int start = 0; start < ids.size(); start += PAGE_SIZE) {
+            if (start > 0) {
+                terminal.err().println("Resending: " + start + " of " + ids.size());
+            }
+            String query = ids.subList(start, Math.min(ids.size(), start + PAGE_SIZE)).stream()
+                    .map(id -> "id=" + ServiceClient.encode(id))
+                    .collect(Collectors.joining("&"));
+            resent += service.post(selection.path() + "/resend?" + query, "")
+                    .path("resent")
+                    .asLong();
+        }
+        terminal.out().println("Resent " + resent + " of " + ids.size() + " messages.");
+    }
+
+    /** Fetches pages on demand. */
+    private Stream<JsonNode> messages(Selection selection, boolean dead) {
+        ServiceClient service = selection.address.client(terminal);
+        String path = selection.path() + selection.query(dead) + "&limit=" + PAGE_SIZE;
+        return Stream.iterate(
+                        service.get(path),
+                        JsonNode::isObject,
+                        page -> page.hasNonNull("cursor")
+                                ? service.get(
+                                        path + "&cursor=" + page.path("cursor").asString())
+                                : JsonMapper.shared().missingNode())
+                .flatMap(page -> page.path("messages").valueStream());
+    }
+}

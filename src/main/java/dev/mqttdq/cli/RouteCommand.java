@@ -1,0 +1,73 @@
+package dev.mqttdq.cli;
+
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Route;
+import dev.mqttdq.config.reload.ConfigurationLoader;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+@Command(name = "route", description = "Show which bridges and queues match a topic.")
+final class RouteCommand implements Runnable {
+
+    private final Terminal terminal;
+
+    @Parameters(index = "0", paramLabel = "FILE", description = "Configuration file.")
+    Path file = Path.of("");
+
+    @Parameters(index = "1", paramLabel = "TOPIC", description = "Topic without wildcards.")
+    String topic = "";
+
+    @Parameters(index = "2", arity = "0..1", paramLabel = "BROKER", description = "Source broker (default: local).")
+    String broker = BrokerSettings.LOCAL;
+
+    RouteCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public void run() {
+        try {
+            print(ConfigurationLoader.ofFile(file, terminal.variables()));
+        } catch (InvalidConfigurationException e) {
+            throw CommandFailure.invalid(file, e);
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(CommandLine.USAGE, String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private void print(Configuration configuration) {
+        terminal.report(configuration.notices());
+        List<Route> routes = Route.of(configuration, topic, broker);
+        routes.forEach(route -> terminal.out().println(describe(route)));
+        if (routes.isEmpty()) {
+            terminal.out().println("no bridge matches " + topic);
+        }
+        if (broker.equals(BrokerSettings.LOCAL)) {
+            configuration.queues().declared().values().stream()
+                    .filter(queue -> queue.topicFilter().matches(topic))
+                    .forEach(queue -> terminal.out()
+                            .println("queue " + queue.name() + ": matched by "
+                                    + queue.topicFilter().value()));
+        }
+    }
+
+    private static String describe(Route route) {
+        if (route.excludedBy() != null) {
+            return "%s: excluded by exclude_topic %s".formatted(route.bridge(), route.excludedBy());
+        }
+        return "%s%s: partition %d, connector %d, remote %s (%s), topic %s%s"
+                .formatted(
+                        route.bridge(),
+                        route.enabled() ? "" : " (disabled)",
+                        route.partition(),
+                        route.connector(),
+                        route.remote(),
+                        route.server(),
+                        route.remoteTopic(),
+                        route.deliverable() ? "" : " (too long: dropped)");
+    }
+}

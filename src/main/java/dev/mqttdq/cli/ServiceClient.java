@@ -1,0 +1,140 @@
+package dev.mqttdq.cli;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Calls a running service with the credentials from the service's own environment variables. It uses {@link HttpURLConnection}
+ * for its timeout per read, which detects a stalled export without limiting a long one.
+ */
+final class ServiceClient {
+
+    static final String API = "/api/v5";
+    static final String BRIDGE_API = API + "/plugin_api/emqx_bridge_mqtt_dq";
+
+    private static final int TIMEOUT_MILLIS = 60_000;
+
+    private final Terminal terminal;
+    private final String base;
+
+    /** The option that locates the REST API. */
+    static final class Address {
+        @Option(
+                names = "--url",
+                paramLabel = "URL",
+                description = {
+                    "Service URL (default: MQTT_DQ_URL, or localhost on SERVER_PORT or 8080).",
+                    "Credentials: SPRING_SECURITY_USER_NAME and SPRING_SECURITY_USER_PASSWORD."
+                })
+        @Nullable
+        String url;
+
+        ServiceClient client(Terminal terminal) {
+            return new ServiceClient(
+                    terminal,
+                    url != null
+                            ? url
+                            : terminal.variable(
+                                    "MQTT_DQ_URL", "http://localhost:" + terminal.variable("SERVER_PORT", "8080")));
+        }
+    }
+
+    ServiceClient(Terminal terminal, String base) {
+        if (!base.matches("https?://[\\w.:\\[\\]/~-]+")) {
+            throw new CommandFailure(
+                    CommandLine.USAGE, "The URL must have the form http[s]://host:port, without credentials.");
+        }
+        this.terminal = terminal;
+        this.base = base.replaceFirst("/$", "");
+    }
+
+    static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+
+    JsonNode get(String path) {
+        return json(path, null);
+    }
+
+    JsonNode post(String path, String body) {
+        return json(path, body);
+    }
+
+    private JsonNode json(String path, @Nullable String body) {
+        try (InputStream response = open(path, body)) {
+            return JsonMapper.shared().readTree(response);
+        } catch (IOException | JacksonException e) {
+            throw unreachable(e);
+        }
+    }
+
+    /** Sends a POST if there is a body, otherwise a GET. */
+    InputStream open(String path, @Nullable String body) {
+        try {
+            HttpURLConnection http =
+                    (HttpURLConnection) URI.create(base + path).toURL().openConnection();
+            http.setConnectTimeout(TIMEOUT_MILLIS);
+            http.setReadTimeout(TIMEOUT_MILLIS);
+            http.setInstanceFollowRedirects(false);
+            http.setRequestProperty("Accept", "*/*");
+            String password = terminal.variables().apply("SPRING_SECURITY_USER_PASSWORD");
+            if (password != null) {
+                String credentials = terminal.variable("SPRING_SECURITY_USER_NAME", "user") + ":" + password;
+                http.setRequestProperty(
+                        "Authorization",
+                        "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8)));
+            }
+            if (body != null) {
+                http.setDoOutput(true);
+                http.setRequestProperty("Content-Type", "application/json");
+                http.getOutputStream().write(body.getBytes(StandardCharsets.UTF_8));
+            }
+            if (http.getResponseCode() != HttpURLConnection.HTTP_OK) {
+                throw rejected(http);
+            }
+            return http.getInputStream();
+        } catch (IOException | JacksonException | IllegalArgumentException e) {
+            throw unreachable(e);
+        }
+    }
+
+    private static CommandFailure rejected(HttpURLConnection http) throws IOException {
+        int status = http.getResponseCode();
+        if (status == HttpURLConnection.HTTP_UNAUTHORIZED) {
+            return new CommandFailure(
+                    CommandLine.UNREACHABLE,
+                    "Authentication failed. Check SPRING_SECURITY_USER_NAME and SPRING_SECURITY_USER_PASSWORD.");
+        }
+        try (InputStream error = http.getErrorStream()) {
+            boolean explained =
+                    error != null && String.valueOf(http.getContentType()).contains("json");
+            return new CommandFailure(
+                    CommandLine.INVALID,
+                    "The service returned HTTP " + status
+                            + (explained
+                                    ? ": "
+                                            + JsonMapper.shared()
+                                                    .readTree(error)
+                                                    .path("message")
+                                                    .asString("")
+                                    : ""));
+        }
+    }
+
+    private CommandFailure unreachable(Exception cause) {
+        return new CommandFailure(
+                CommandLine.UNREACHABLE,
+                "Cannot reach the service at " + base + " (" + cause.getMessage() + "). Check that it is running.",
+                cause);
+    }
+}

@@ -1,0 +1,40 @@
+package dev.mqttdq.cli;
+
+import dev.mqttdq.config.Notice;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/** The standard streams and environment variables of a command. */
+record Terminal(InputStream in, PrintStream out, PrintStream err, Function<String, @Nullable String> variables) {
+
+    String variable(String name, String fallback) {
+        return Objects.requireNonNullElse(variables.apply(name), fallback);
+    }
+
+    void report(List<Notice> notices) {
+        notices.forEach(
+                notice -> err.println((notice.level() == Level.ERROR ? "error: " : "warning: ") + notice.text()));
+    }
+
+    /** Prints aligned columns. Cells can hold untrusted text, so control characters are replaced. */
+    void table(List<String> header, Stream<List<String>> body) {
+        List<List<String>> rows = Stream.concat(Stream.of(header), body).toList();
+        String format = IntStream.range(0, header.size())
+                .mapToObj(column -> "%-"
+                        + rows.stream()
+                                .mapToInt(row -> row.get(column).length())
+                                .max()
+                                .orElseThrow() + "s")
+                .collect(Collectors.joining("  "));
+        rows.forEach(row -> out.println(
+                format.formatted(row.toArray()).replaceAll("\\p{Cc}", "?").stripTrailing()));
+    }
+}

@@ -1,0 +1,135 @@
+package dev.mqttdq.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.bridge.BridgeSnapshotBuilder;
+import dev.mqttdq.cli.CommandLine;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.testkit.Ports;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.web.server.LocalServerPort;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The commands that call the REST API. */
+@ApiTest
+class ServiceCommandsTest {
+
+    @Autowired
+    private FakeBridges bridges;
+
+    @Autowired
+    private FakeOperations operations;
+
+    @Autowired
+    private FakeQueues queues;
+
+    @Autowired
+    private FakeConfiguration configuration;
+
+    @LocalServerPort
+    private int port;
+
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+    private String password = ApiTest.PASSWORD;
+
+    @BeforeEach
+    void oneBridgeAndOneQueue() {
+        configuration.isFine();
+        bridges.are(
+                BridgeSnapshotBuilder.healthy("to-cloud").counters(10, 8, 7, 1).build());
+        operations.startAnew();
+        queues.startAnew();
+        queues.create(FakeQueues.queue("orders", "orders/#"));
+    }
+
+    @Test
+    void statusPrintsTablesOrJson() {
+        assertThat(run("status", CommandLine.OK))
+                .containsPattern("(?m)^to-cloud +ok +2 +7 +1 +0$")
+                .containsPattern("orders +0");
+
+        bridges.are(BridgeSnapshotBuilder.bridge("down")
+                .buffer(4)
+                .disconnected("refused")
+                .build());
+        assertThat(JsonMapper.shared()
+                        .readTree(run("status --json", CommandLine.REMAINS))
+                        .at("/bridges/0/status")
+                        .asString())
+                .isEqualTo("disconnected");
+    }
+
+    @Test
+    void listsExportsAndResendsAcrossPages() {
+        deadLetters(450, "hung_up 3 0 x");
+
+        assertThat(run("messages list to-cloud --dead --limit=300", CommandLine.OK)
+                        .lines())
+                .hasSize(301)
+                .last()
+                .asString()
+                .endsWith("a?b    hung_up");
+        assertThat(run("messages export to-cloud --dead", CommandLine.OK).lines())
+                .hasSize(450);
+        assertThat(run("messages resend to-cloud --topic=other", CommandLine.OK))
+                .startsWith("Resent 0 of 0");
+        assertThat(run("messages resend to-cloud --id=0-7", CommandLine.OK)).startsWith("Resent 1 of 1");
+        assertThat(run("messages resend to-cloud", CommandLine.OK)).startsWith("Resent 449 of 449");
+        assertThat(run("messages list orders --queue --dead --json", CommandLine.OK))
+                .isEqualToIgnoringWhitespace("[]");
+        assertThat(err.toString(StandardCharsets.UTF_8))
+                .contains("More messages match", "Exported 450", "Resending: 400 of 449");
+    }
+
+    @Test
+    void failuresNameTheirCause() {
+        deadLetters(1_100, "hung_up 3 0 x");
+        deadLetters(1, "unreadable");
+        run("messages export to-cloud --dead", CommandLine.INVALID);
+        run("messages list absent", CommandLine.INVALID);
+        run("status --url=http://127.0.0.1:" + Ports.free(), CommandLine.UNREACHABLE);
+        run("status --url=localhost", CommandLine.USAGE);
+        password = "wrong";
+        run("status", CommandLine.UNREACHABLE);
+
+        assertThat(err.toString(StandardCharsets.UTF_8))
+                .containsSubsequence(
+                        "export is incomplete",
+                        "Bridge not found",
+                        "Cannot reach",
+                        "http[s]://",
+                        "Authentication failed");
+    }
+
+    private void deadLetters(int count, String note) {
+        BridgeMessage message =
+                new BridgeMessage("a\nb", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+        IntStream.range(0, count).forEach(number -> operations.refused(message, note));
+    }
+
+    private String run(String command, int exitCode) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        Map<String, String> variables = Map.of(
+                "SERVER_PORT",
+                "" + port,
+                "SPRING_SECURITY_USER_NAME",
+                ApiTest.USER,
+                "SPRING_SECURITY_USER_PASSWORD",
+                password);
+        int actual = new CommandLine(
+                        InputStream.nullInputStream(), new PrintStream(out), new PrintStream(err), variables::get)
+                .run(command.split(" "));
+        assertThat(actual).as("%s: %s", command, err).isEqualTo(exitCode);
+        return out.toString(StandardCharsets.UTF_8);
+    }
+}
