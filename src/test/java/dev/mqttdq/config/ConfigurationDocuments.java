@@ -165,7 +165,8 @@ final class ConfigurationDocuments {
         return switch (type.kind()) {
             case BOOLEAN -> "`true`, `false`";
             case INTEGER ->
-                "integer, " + (isUnbounded(type) ? type.min() + " or more" : type.min() + " to " + type.max());
+                (type.acceptsAuto() ? "`auto` or " : "") + "integer, "
+                        + (isUnbounded(type) ? type.min() + " or more" : type.min() + " to " + type.max());
             case TEXT -> "text";
             case SECRET -> "secret";
             case SIZE -> "size";
@@ -258,7 +259,7 @@ final class ConfigurationDocuments {
     private static String javaType(SettingType type) {
         return switch (type.kind()) {
             case BOOLEAN -> "java.lang.Boolean";
-            case INTEGER -> "java.lang.Integer";
+            case INTEGER -> type.acceptsAuto() ? "java.lang.String" : "java.lang.Integer";
             case LIST -> "java.util.List<java.lang.String>";
             default -> "java.lang.String";
         };
@@ -356,7 +357,7 @@ final class ConfigurationDocuments {
         switch (type.kind()) {
             case BOOLEAN -> schema.put("type", "boolean");
             case INTEGER -> {
-                schema.put("type", "integer");
+                schema.put("type", type.acceptsAuto() ? List.of("integer", "string") : "integer");
                 schema.put("minimum", type.min());
                 schema.put("maximum", type.max());
             }

@@ -142,10 +142,13 @@ public final class EffectiveConfiguration {
         if (value instanceof Duration duration) {
             return setting.key().endsWith("_s") ? duration.toSeconds() : duration.toMillis();
         }
+        if (value instanceof Number number
+                && number.longValue() == 0
+                && Objects.requireNonNull(setting.type()).acceptsAuto()) {
+            return SettingType.AUTO;
+        }
         if (value instanceof Long size) {
-            if (size == 0 && setting.byDefault().equals("auto")) {
-                return setting.byDefault();
-            }
+
             boolean isLimit = setting.byDefault().equals(SettingType.INFINITY);
             return !isLimit ? ByteSize.format(size) : size == Long.MAX_VALUE ? SettingType.INFINITY : size;
         }

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.binding;
 
+import dev.mqttdq.config.Auto;
 import dev.mqttdq.config.BridgeSettings.QosRule;
 import dev.mqttdq.config.BridgeSettings.RetainRule;
 import dev.mqttdq.config.MessageQueuesSettings;
@@ -56,6 +57,8 @@ public record SettingType(
         @Nullable Long max,
         List<String> choices,
         Function<Object, Object> parser) {
+
+    static final String AUTO = "auto";
 
     /** No limit, as it is written. */
     static final String INFINITY = "infinity";
@@ -151,14 +154,11 @@ public record SettingType(
             return BOOLEAN;
         }
         if (type == int.class) {
-            return number(constraints, "", Math::toIntExact);
+            SettingType number = number(constraints, "", Math::toIntExact);
+            return constraints.isAnnotationPresent(Auto.class) ? number.orAuto(0) : number;
         }
-        if (type == long.class && byDefault.equals("auto")) {
-            SettingType fixed = size(false, false, false);
-            return new SettingType(
-                    Kind.SIZE,
-                    fixed.allowed() + ", or auto",
-                    raw -> raw.equals(byDefault) ? 0L : fixed.parser().apply(raw));
+        if (type == long.class && byDefault.equals(AUTO)) {
+            return size(false, false, false).orAuto(0L);
         }
         if (type == long.class) {
             return size(byDefault.equals(INFINITY), key.endsWith("_count"), constraints.isAnnotationPresent(Min.class));
@@ -211,6 +211,21 @@ public record SettingType(
 
     private static Object refuse(String allowed) {
         throw new IllegalArgumentException(allowed);
+    }
+
+    private SettingType orAuto(Object zero) {
+        String either = allowed + ", or " + AUTO;
+        return new SettingType(kind, either, min, max, List.of(AUTO), raw -> {
+            try {
+                return raw.toString().equalsIgnoreCase(AUTO) ? zero : parser.apply(raw);
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException(either, e);
+            }
+        });
+    }
+
+    public boolean acceptsAuto() {
+        return choices.equals(List.of(AUTO));
     }
 
     private static SettingType number(AnnotatedElement constraints, String unit, LongFunction<Object> parser) {
