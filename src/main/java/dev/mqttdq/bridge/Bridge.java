@@ -6,7 +6,7 @@ import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.egress.RemotePublisher;
-import dev.mqttdq.egress.RetryAdvice;
+import dev.mqttdq.egress.retry.RetryAdvice;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.IngressAdapter;
 import dev.mqttdq.ingress.IngressState;

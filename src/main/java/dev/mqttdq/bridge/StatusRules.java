@@ -4,6 +4,7 @@ import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot.Status;
+import dev.mqttdq.egress.retry.PoisonDetector;
 import dev.mqttdq.ingress.SourceWarning;
 import dev.mqttdq.mqtt.TakeoverDetector;
 import dev.mqttdq.store.DropReason;
@@ -68,7 +69,8 @@ public final class StatusRules {
         if (error != null && error.contains(TakeoverDetector.MARKER)) {
             return "Give each site its own clientid_prefix";
         }
-        return finding == Finding.OK && bridge.fullAt() != null
+        if (error != null && error.contains(PoisonDetector.MARKER)) { return "Check the remote's log, quota, ACL rules and message limits; queued messages stay on disk"; }
+return finding == Finding.OK && bridge.fullAt() != null
                 ? "Have the remote take more, or raise queue.max_total_bytes while there is room"
                 : naming(bridge.source(), finding.advice);
     }
@@ -163,8 +165,9 @@ public final class StatusRules {
         if (bridge.losing() != null && !(isSetAside(bridge.losing().reason()) && bridge.lastDeadLetter() == null)) {
             return bridge.deadLetters() > 0 ? Finding.NOT_TAKEN : Finding.LOSING;
         }
-        if (remoteProblem(bridge) != null) {
-            return Finding.REFUSING;
+        String problem = remoteProblem(bridge);
+if (problem != null) {
+return problem.contains(TakeoverDetector.MARKER) || problem.contains(PoisonDetector.MARKER) ? Finding.UNSTABLE : Finding.REFUSING;
         }
         return bridge.incomplete() ? Finding.CLUSTER_PARTIAL : Finding.OK;
     }
@@ -313,8 +316,8 @@ public final class StatusRules {
                 BridgeSnapshot::lastDeadLetter,
                 "The remote does not take some messages, which are kept as dead letters",
                 "Have the remote allow them, then send them again; or delete them"),
-        REFUSING(
-                BridgeStatus.PARTIAL,
+        UNSTABLE(BridgeStatus.PARTIAL, StatusRules::remoteProblem, "The connection to the remote is unstable", null),
+REFUSING( BridgeStatus.PARTIAL,
                 StatusRules::remoteProblem,
                 "The remote refuses some messages, which are tried again",
                 "Have the remote allow this login to publish to the topic; the others go on meanwhile"),

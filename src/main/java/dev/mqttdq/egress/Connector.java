@@ -2,16 +2,21 @@ package dev.mqttdq.egress;
 
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.Profile;
-import dev.mqttdq.config.ProtocolVersion;
-import dev.mqttdq.egress.ConnectorSnapshot.Status;
-import dev.mqttdq.egress.RemotePublisher.Deliveries;
+import dev.mqttdq.egress.flow.AckTimeout;
+import dev.mqttdq.egress.flow.InflightWindow;
+import dev.mqttdq.egress.flow.RateLimit;
+import dev.mqttdq.egress.retry.PoisonDetector;
+import dev.mqttdq.egress.retry.PublishFailure;
+import dev.mqttdq.egress.retry.RetryAdvice;
+import dev.mqttdq.egress.retry.RetryPolicy;
 import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
+import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.mqtt.Network.Lane;
 import dev.mqttdq.mqtt.PublishingConnection;
@@ -21,13 +26,13 @@ import dev.mqttdq.mqtt.SessionListener;
 import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.mqtt.SessionSettings;
 import dev.mqttdq.mqtt.SupervisedSession;
-import dev.mqttdq.store.DropReason;
+import dev.mqttdq.mqtt.TakeoverDetector;
 import dev.mqttdq.store.PartitionQueue;
-import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,503 +40,398 @@ import org.springframework.messaging.MessageChannel;
 import org.springframework.messaging.support.GenericMessage;
 
 /**
- * One connection to the remote and the partitions that are published through it.
+ * Publishes some partitions through one connection, at least once and in order per topic. It fills the {@link InflightWindow} from its
+ * {@link PartitionFeed}s and sends the batches into the outbound flow, where the {@link RetryAdvice} handles each result. Whatever is
+ * in flight when the connection closes is read from disk again.
  *
- * <p>Guarantees: a message is settled only when the remote acknowledged it (QoS 0: when it was written), or when it was
- * dropped for a reason that is counted and logged. Per topic, first arrivals at the remote are in the order of storing.
- * At most {@code min(max_inflight, Receive Maximum)} messages are unanswered at a time. Whatever is unanswered when a
- * connection ends is read from disk and sent again, in order, on the next: at least once, with at most that many
- * duplicates for each loss of a connection.
- *
- * <p>A message that the remote refuses is tried again by itself, the later ones of its topic behind it; the connection and
- * all other topics go on. An answer that does not come for {@code ack_timeout_s}, while it would be the next, renews the
- * connection.
- *
- * <p><b>Remotes that hang up at a message</b> say nothing else about it, so it has to be found. When a connection ended before
- * anything was acknowledged, or with a message unanswered that was so on the one before, what was unanswered is sent one by one.
- * Only who is alone then is to blame: neither attempts nor hang-ups are counted to its neighbours.
- *
- * <p>Messages that were already under way behind a refused one of their topic may overtake it.
- *
- * <p>Belongs to a loop on the thread that serves its connection, so that answers are heard where they come, and connectors of a
- * bridge use several processors; {@link #snapshot} and {@link #lastProgressNanos} may be called from any thread.
+ * <p>Belongs to a loop on the connection's I/O thread. Any thread may call {@link #snapshot} and {@link #lastProgressNanos}.
  */
 final class Connector implements SessionListener<PublishingConnection> {
-
-    /** MQTT 5.0 section 2.4: some brokers have a limit that they do not announce. */
-    private static final int PACKET_TOO_LARGE = 0x95;
 
     private static final Logger log = LoggerFactory.getLogger(Connector.class);
     private static final Duration SCAN = Duration.ofSeconds(1);
     private static final Duration IDLE_CHECK = Duration.ofMillis(20);
-    /** So often the remote may end the connection at a message that is alone; then it is a dead letter. */
-    private static final int MOST_HANG_UPS = 3;
+    private static final Duration SEARCH_CHECK = Duration.ofMillis(50);
 
-    private static final BackOff REFUSED = new BackOff();
+    private enum State {
+        /** Not started, or stopping. */
+        STOPPED,
+        CONNECTING,
+        /** Connected, but the remote has not responded to any message yet. */
+        UNPROVEN,
+        PROVEN,
+        /** Waits for the messages in flight, then reconnects with new credentials. */
+        ROTATING
+    }
+
+    /**
+     * What the connectors of one bridge share.
+     *
+     * @param lastAccepted when the most recent acknowledged message was sent
+     */
+    record Shared(SessionRuntime runtime, MessageChannel outbound, SendingContext sending, ConnectionLog connections,
+            RepeatedWarning drops, RepeatedWarning refusals, AtomicLong lastAccepted) {}
 
     private final Shared shared;
     private final int index;
-    private final String name;
+    private final String clientId;
     private final EventLoop loop;
     private final SupervisedSession session;
+    private final InflightWindow window;
+    private final AckTimeout ackTimeout;
+    private final PoisonDetector poison;
+    private final TakeoverDetector takeovers;
+    private final DeliveryOutcomes outcomes;
+    private final RateLimit connectionRate;
+    private final CoalescedTask pumpTask;
+    private RateLimit bridgeRate;
     private BridgeSettings settings;
-    private RateLimit rateLimit;
     private List<PartitionFeed> feeds;
-
+    private State state = State.STOPPED;
+    private boolean paused;
     private @Nullable PublishingConnection connection;
     private Connack limits = Connack.UNLIMITED;
-    private boolean started;
-    private boolean loweredWarned;
-    private boolean paused;
-    /** Whether the connection is to end as soon as all is answered. */
-    private boolean renewing;
-
-    private @Nullable Runnable whenRenewed;
-    private boolean pausedForRate;
-    private boolean pumpDue;
+    private @Nullable Runnable afterRotation;
+    private @Nullable String connectionProblem = ConnectorSnapshot.NOT_YET;
     private int turn;
-    private int inflight;
-    /** Those of them with QoS 2. */
-    private int exactlyOnce;
-
     private long connections;
-    /** Whether anything was acknowledged on this connection. */
-    private boolean proved;
-    /** The message whose answer is the next to be expected, and since when that is so. */
-    private @Nullable Delivery next;
-
-    private long nextSince;
-    /** See {@link #lastProgressNanos}. */
+    private long downgradeLoggedFor;
+    private long throttledUntil;
+    private long lastAccepted;
     private volatile long lastProgress;
-    /** Why it is not connected, or which message the remote still refuses. */
-    private @Nullable String problem = ConnectorSnapshot.NOT_YET;
-
     private volatile ConnectorSnapshot snapshot;
 
-    /**
-     * What the connectors of one bridge have in common.
-     *
-     * @param outbound where attempts to publish go
-     * @param drops so that a warning of the bridge is said now and then only, not one of each connector
-     */
-    record Shared(
-            SessionRuntime runtime,
-            MessageChannel outbound,
-            SendingContext sending,
-            ConnectionLog connections,
-            RepeatedWarning drops,
-            RepeatedWarning refusals) {}
-
-    /** @param rateLimit that of the whole bridge */
-    Connector(Shared shared, int index, BridgeSettings settings, RateLimit rateLimit, List<PartitionQueue> partitions) {
+    Connector(Shared shared, int index, BridgeSettings settings, RateLimit bridgeRate, List<PartitionQueue> partitions) {
         this.shared = shared;
         this.index = index;
         this.settings = settings;
-        this.rateLimit = rateLimit;
-        name = settings.name() + "-connector-" + index;
+        this.bridgeRate = bridgeRate;
+        clientId = ClientIds.of(settings, shared.sending().node(), index);
         Lane lane = shared.runtime().network().lane();
-        loop = lane.loopOfBridge(
-                settings.name(), "connector-" + index, shared.runtime().loop()::nanoTime);
+        loop = lane.loopOfBridge(settings.name(), "connector-" + index, shared.runtime().loop()::nanoTime);
+        Profile.Limits profile = settings.remote().limits();
+        connectionRate = new RateLimit(profile == null ? 0 : profile.rate());
+        window = new InflightWindow(settings.maxInflight());
+        ackTimeout = new AckTimeout(settings.ackTimeout());
+        poison = new PoisonDetector(now());
+        takeovers = new TakeoverDetector(clientId);
+        outcomes = new DeliveryOutcomes(settings.name(), shared, poison::removed);
+        pumpTask = new CoalescedTask(loop, this::pump);
         feeds = feeds(partitions);
-        session = SupervisedSession.publishing(shared.connections(), loop, lane, this::session, new BackOff(), this);
-        lastProgress = loop.nanoTime();
-        snapshot = snapshot(0);
+        session = SupervisedSession.publishing(shared.connections(), loop, lane, this::sessionSettings, new BackOff(), this);
+        lastProgress = now();
+        lastAccepted = lastProgress;
+        throttledUntil = lastProgress;
+        snapshot = takeSnapshot();
     }
 
-    /** With a clean start, for the disk is the only memory. */
-    private SessionSettings session() {
-        return SessionSettings.ofPublisher(
-                settings.remote(),
-                settings.protoVer(),
-                ClientIds.of(settings, shared.sending().node(), index),
-                settings.keepalive());
+    private SessionSettings sessionSettings() {
+        return SessionSettings.ofPublisher(settings.remote(), settings.protoVer(), clientId, settings.keepalive())
+                .with(ConnectionOptions.DEFAULT.withMinBytesPerSecond(ackTimeout.minBytesPerSecond()));
     }
 
     private List<PartitionFeed> feeds(List<PartitionQueue> partitions) {
         HeapShare share = shared.runtime().network().held();
-        return partitions.stream()
-                .map(queue -> new PartitionFeed(queue, loop, this::pump, share, () -> settings))
-                .toList();
+        return partitions.stream().map(queue -> new PartitionFeed(queue, loop, this::pump, share, () -> settings)).toList();
     }
 
     void feedFrom(List<PartitionQueue> partitions) {
         feeds.forEach(PartitionFeed::close);
         feeds = feeds(partitions);
         turn = 0;
+        poison.reset(now());
         pump();
     }
 
-    void reconfigure(BridgeSettings settings, RateLimit rateLimit) {
+    void reconfigure(BridgeSettings settings, RateLimit bridgeRate) {
         this.settings = settings;
-        this.rateLimit = rateLimit;
+        this.bridgeRate = bridgeRate;
         feeds.forEach(PartitionFeed::reconsider);
+        poison.retryNow();
         pump();
     }
 
-    /** Sends nothing while paused; the connection stays. All that waits is on disk only then, where it can be deleted. */
+    /** Keeps the connection, but returns the backlog to the disk, where an operator can delete it. */
     void pause(boolean paused) {
         this.paused = paused;
         whenIdle(() -> {
             if (this.paused) {
                 feeds.forEach(PartitionFeed::rewind);
-                publishSnapshot();
+                snapshot = takeSnapshot();
             }
         });
         pump();
     }
 
     void start() {
-        started = true;
-        settings.remote().unresolvedVariable().ifPresentOrElse(this::waitForVariable, session::start);
+        state = State.CONNECTING;
+        settings.remote().unresolvedVariable().ifPresentOrElse(this::reportUnsetVariable, session::start);
         scan();
-        publishSnapshot();
     }
 
-    private void waitForVariable(String variable) {
-        problem = "environment variable " + variable + " is not set, so there is no server to connect to";
+    private void reportUnsetVariable(String variable) {
+        connectionProblem = "environment variable " + variable + " is not set, so there is no server to connect to";
         if (index == 0) {
-            log.error("{}: {}; messages are kept on disk", settings.name(), problem);
+            log.error("{}: {}; messages are kept on disk", settings.name(), connectionProblem);
         }
     }
 
-    /** Sends no more; what is in flight may still be answered until {@link #stop}, and when it is, that is told. */
-    void quiesce(Runnable answered) {
-        started = false;
-        whenIdle(answered);
+    /** Stops sending, and runs a task when nothing is in flight. */
+    void quiesce(Runnable idle) {
+        state = State.STOPPED;
+        whenIdle(idle);
     }
 
     private void whenIdle(Runnable task) {
-        if (inflight == 0) {
+        if (window.size() == 0) {
             task.run();
         } else {
             loop.schedule(IDLE_CHECK, () -> whenIdle(task));
         }
     }
 
-    /**
-     * Makes a new connection, when all that is in flight on the present one is answered; sends nothing more on that.
-     *
-     * @param whenConnected run then, unless this is called again before
-     */
-    void renew(Runnable whenConnected) {
-        whenRenewed = whenConnected;
-        if (started && !renewing) {
-            renewing = true;
+    /** Reconnects once nothing is in flight. Only the latest callback runs. */
+    void rotateCredentials(Runnable whenConnected) {
+        afterRotation = whenConnected;
+        if (state != State.STOPPED && state != State.ROTATING) {
+            state = State.ROTATING;
             whenIdle(() -> {
-                renewing = false;
-                session.reconnect();
+                if (state == State.ROTATING) {
+                    state = State.CONNECTING;
+                    session.reconnect();
+                }
             });
         }
     }
 
     void stop() {
-        started = false;
+        state = State.STOPPED;
         session.stop();
         connection = null;
         feeds.forEach(PartitionFeed::close);
     }
 
-    /** Where all that changes it is to be called. */
-    EventLoop loop() {
-        return loop;
-    }
+    EventLoop loop() { return loop; }
 
-    ConnectorSnapshot snapshot() {
-        return snapshot;
-    }
+    DeliveryOutcomes outcomes() { return outcomes; }
 
-    private ConnectorSnapshot snapshot(long backlog) {
-        Status status = connection == null ? Status.DISCONNECTED : Status.CONNECTED;
-        return new ConnectorSnapshot(index, status, backlog, inflight, Math.max(0, connections - 1), problem);
-    }
+    RetryPolicy retryPolicy() { return new RetryPolicy(settings.maxPublishRetries()); }
 
-    /** When the remote last took a message, or there was none to send, up to a second ago; on the loop's clock. */
-    long lastProgressNanos() {
-        return lastProgress;
-    }
+    ConnectorSnapshot snapshot() { return snapshot; }
 
-    /**
-     * An attempt has ended, on the thread of the connection, which is the loop's.
-     *
-     * @param refusal why the remote did not take the message, or it could not be sent; null where it is through
-     */
-    @SuppressWarnings("ReferenceEquality") // an attempt is itself
-    void answered(Delivery delivery, @Nullable RemoteException refusal) {
-        if (delivery.feed().inflight().get(delivery.stored().offset()) != delivery) {
-            return;
-        }
-        inflight--;
-        exactlyOnce -= delivery.isExactlyOnce() ? 1 : 0;
-        if (delivery.provesConnection(refusal)) {
-            proved = true;
-            session.proved();
-        }
-        if (refusal == null) {
-            lastProgress = now();
-            delivery.feed().settle(delivery.stored(), Settlement.PUBLISHED);
-            shared.sending()
-                    .publishLatency()
-                    .accept(delivery.stored().message(), Duration.ofNanos(lastProgress - delivery.sentAtNanos()));
-            problem = delivery.past().attempts() > 0 ? null : problem;
-        } else {
-            // There is something to be logged.
-            loop.runNow(() -> refused(delivery, refusal));
-        }
-        pumpSoon();
-    }
-
-    private void refused(Delivery delivery, RemoteException refusal) {
-        int attempt = delivery.past().attempts() + 1;
-        boolean tooLarge = refusal.code() == PACKET_TOO_LARGE;
-        if (tooLarge || isLast(attempt)) {
-            drop(
-                    delivery.feed(),
-                    delivery.stored(),
-                    tooLarge ? DropReason.PACKET_TOO_LARGE : DropReason.RETRIES_EXHAUSTED,
-                    attempt,
-                    String.valueOf(refusal.getMessage()));
-            return;
-        }
-        countRetries(refusal.reason(), 1);
-        shared.refusals()
-                .warn(suppressed -> log.warn(
-                        "{}: a message for {} was {} (attempt {}); it is tried again, {} more like this since the last line",
-                        name,
-                        Printable.of(delivery.publish().topic()),
-                        refusal.getMessage(),
-                        attempt,
-                        suppressed));
-        if (attempt > 1) {
-            // Once may be a moment's overload.
-            problem = "a message for " + Printable.of(delivery.publish().topic()) + " was " + refusal.getMessage();
-        }
-        delivery.feed().retryLater(delivery, REFUSED.after(attempt));
-    }
-
-    /** Whether a message has used up {@code max_publish_retries}: so many attempts in all, 0 acting as 1, -1 without end. */
-    private boolean isLast(int attempt) {
-        int most = settings.maxPublishRetries();
-        return most >= 0 && attempt >= Math.max(1, most);
-    }
+    /** When a message was last delivered, or none was waiting for the remote; up to a second old. */
+    long lastProgressNanos() { return lastProgress; }
 
     @Override
     public void connected(PublishingConnection connection, Connack connack) {
         this.connection = connection;
         Profile.Limits profile = settings.remote().limits();
         limits = profile == null ? connack : connack.within(profile);
-        problem = null;
-        loweredWarned = false;
-        lastProgress = now();
-        proved = false;
+        window.open(limits);
+        poison.connected(now());
+        takeovers.connected(now());
+        outcomes.clearRejection();
+        connectionProblem = null;
         connections++;
+        state = state == State.CONNECTING ? State.UNPROVEN : state;
         pump();
-        if (whenRenewed != null && !renewing) {
-            whenRenewed.run();
-            whenRenewed = null;
+        if (afterRotation != null && state != State.ROTATING) {
+            afterRotation.run();
+            afterRotation = null;
         }
     }
 
     @Override
     public void disconnected(RemoteException reason) {
-        problem = reason.getMessage();
+        connectionProblem = reason.getMessage();
+        boolean explained = window.size() > 0 && (state != State.PROVEN || poison.isSearching() || hasSuspects());
+        takeovers.disconnected(reason, explained, now());
         if (connection == null) {
-            countRetries(reason.reason() == Reason.REASON_CODE ? Reason.CONNECT_FAILED : reason.reason(), 1);
+            outcomes.countRetries(Reason.CONNECT_FAILED, 1);
+            poison.reset(now());
         } else {
             connection = null;
-            countRetries(reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, inflight);
-            giveBack(reason);
-            inflight = 0;
-            exactlyOnce = 0;
-        }
-        publishSnapshot();
-    }
-
-    private void countRetries(Reason reason, long messages) {
-        if (messages > 0) {
-            shared.sending().retries().merge(reason.label(), messages, Long::sum);
-        }
-    }
-
-    private void giveBack(RemoteException reason) {
-        List<Delivery> unanswered = feeds.stream()
-                .flatMap(feed -> feed.inflight().values().stream())
-                .toList();
-        boolean alone = unanswered.size() == 1 && !reason.isOfOthers();
-        boolean careful = !proved
-                || unanswered.stream().anyMatch(delivery -> delivery.past().cut());
-        for (Delivery delivery : unanswered) {
-            Attempts.Past past = delivery.past().cut(alone, reason.isHangUp());
-            String why = String.valueOf(reason.getMessage());
-            if (past.hangUps() >= MOST_HANG_UPS) {
-                drop(delivery.feed(), delivery.stored(), DropReason.HUNG_UP, past.attempts(), why);
-            } else if (alone && isLast(past.attempts())) {
-                drop(delivery.feed(), delivery.stored(), DropReason.RETRIES_EXHAUSTED, past.attempts(), why);
-            } else {
-                delivery.feed().cutOff(delivery.stored(), past, careful);
+            outcomes.countRetries(reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, window.size());
+            failInflight(reason);
+            String diagnosis = diagnosis();
+            if (diagnosis != null) {
+                shared.refusals().warn(suppressed -> log.warn("{}: {}{}", settings.name(), diagnosis, RepeatedWarning.suppressed(suppressed)));
             }
         }
+        state = isConnectedState() ? State.CONNECTING : state;
+        snapshot = takeSnapshot();
+    }
+
+    private void failInflight(RemoteException reason) {
+        List<Delivery> inflight = feeds.stream().flatMap(feed -> feed.inflight().values().stream()).toList();
+        if (reason.isTimeout()) {
+            inflight.stream().mapToInt(delivery -> delivery.publish().payload().length).max().ifPresent(ackTimeout::timedOut);
+        }
+        PublishFailure failure = new PublishFailure(attribute(reason, inflight), reason);
+        inflight.forEach(delivery -> delivery.complete(failure));
         feeds.forEach(PartitionFeed::rewind);
     }
 
-    /** When all answers are heard that came together. */
-    private void pumpSoon() {
-        if (!pumpDue) {
-            pumpDue = true;
-            loop.execute(() -> {
-                pumpDue = false;
-                pump();
-            });
+    /** Only a message that was alone in flight can be blamed. Of several, each is sent alone next time if the failure looks repeatable. */
+    private PublishFailure.Kind attribute(RemoteException reason, List<Delivery> inflight) {
+        if (reason.isBrokerFault()) {
+            poison.reset(now());
+        } else if (inflight.size() == 1 && !reason.isOfOthers()) {
+            Delivery alone = inflight.get(0);
+            PublishFailure.Kind kind = poison.failedAlone(alone.stored(), alone.publish(), reason.isHangUp(), alone.sentAtNanos(), now());
+            session.reconnectAfter(poison.reconnectDelay());
+            return kind;
+        } else {
+            poison.connectionLost(inflight.isEmpty(), now());
+            if (state != State.PROVEN || inflight.stream().anyMatch(delivery -> delivery.past().cut())) {
+                feeds.forEach(PartitionFeed::suspectInflight);
+            }
         }
+        return PublishFailure.Kind.INTERRUPTED;
+    }
+
+    /** An attempt leaves the window; the retry advice decides on its message next. */
+    void completed(Delivery delivery, @Nullable PublishFailure failure) {
+        long now = now();
+        window.remove(delivery.publish());
+        if (failure == null) {
+            lastProgress = now;
+        }
+        if (failure == null ? delivery.needsAcknowledgement() : failure.cause().reason() == Reason.REASON_CODE) {
+            state = state == State.UNPROVEN ? State.PROVEN : state;
+            lastAccepted = failure == null ? delivery.sentAtNanos() : lastAccepted;
+            session.proved();
+            poison.acknowledged(delivery.stored(), delivery.sentAtNanos(), now);
+            ackTimeout.acknowledged(delivery.publish().payload().length, now - delivery.sentAtNanos());
+        } else if (failure == null && poison.isSearching()) {
+            poison.removed(delivery.stored());
+        }
+        pumpTask.runSoon();
+    }
+
+    private boolean isConnectedState() { return state == State.UNPROVEN || state == State.PROVEN; }
+
+    private boolean hasSuspects() {
+        for (PartitionFeed feed : feeds) {
+            if (feed.hasSuspects()) { return true; }
+        }
+        return false;
     }
 
     private void pump() {
         feeds.forEach(PartitionFeed::recordPublished);
+        long accepted = shared.lastAccepted().accumulateAndGet(lastAccepted, (one, other) -> one - other > 0 ? one : other);
         PublishingConnection current = connection;
-        if (current == null || !started || paused || renewing) {
-            publishSnapshot();
-            return;
+        if (current != null && isConnectedState() && !paused) {
+            if (poison.isSearching()) {
+                if (window.size() == 0 && poison.advance(feeds.stream().allMatch(PartitionFeed::isExhausted), accepted, now())) {
+                    feeds.forEach(PartitionFeed::rewind);
+                }
+                pumpTask.runWithin(SEARCH_CHECK);
+            }
+            fillWindow(current);
         }
-        int empty = 0;
-        List<Delivery> deliveries = new ArrayList<>();
-        boolean careful = feeds.stream().anyMatch(PartitionFeed::hasSuspects);
-        while ((careful ? inflight == 0 : hasRoom()) && empty < feeds.size() && !pausedForRate) {
-            PartitionFeed feed = feeds.get(turn);
-            turn = (turn + 1) % feeds.size();
-            boolean mayGo = !careful || feed.hasSuspects();
-            empty = mayGo && takeOne(feed, deliveries) ? 0 : empty + 1;
-        }
-        if (!deliveries.isEmpty()) {
-            shared.outbound().send(new GenericMessage<>(new Deliveries(current, careful, deliveries)));
-        }
-        if (!pausedForRate) {
-            feeds.forEach(feed -> feed.replenish(settings.maxInflight()));
-        }
-        publishSnapshot();
+        snapshot = takeSnapshot();
     }
 
-    /** Whether one more message may be unanswered. Whether that is one of QoS 2 is known only when it is taken. */
-    private boolean hasRoom() {
-        return inflight < Math.min(settings.maxInflight(), limits.receiveMaximum())
-                && (settings.protoVer() == ProtocolVersion.V5 || exactlyOnce < Connack.MOST_EXACTLY_ONCE_BEFORE_V5);
+    private void fillWindow(PublishingConnection current) {
+        long now = now();
+        boolean isolating = hasSuspects();
+        int limit = Math.min(poison.window(now), isolating ? 1 : Integer.MAX_VALUE);
+        List<Delivery> batch = new ArrayList<>();
+        int emptyFeeds = 0;
+        while (window.size() < limit && window.hasRoom() && emptyFeeds < feeds.size() && now - throttledUntil >= 0) {
+            PartitionFeed feed = feeds.get(turn);
+            turn = (turn + 1) % feeds.size();
+            boolean eligible = !isolating || poison.isSearching() || feed.hasSuspects();
+            emptyFeeds = eligible && takeNext(feed, batch, now) ? 0 : emptyFeeds + 1;
+        }
+        if (!batch.isEmpty()) {
+            shared.outbound().send(new GenericMessage<>(new RemotePublisher.Deliveries(current, limit == 1, batch)));
+        }
+        if (now - throttledUntil < 0) {
+            pumpTask.runWithin(Duration.ofNanos(throttledUntil - now));
+        } else {
+            feeds.forEach(feed -> feed.replenish(settings.maxInflight()));
+        }
     }
 
     /** Returns whether the feed had a message, sent or not. */
-    private boolean takeOne(PartitionFeed feed, List<Delivery> deliveries) {
-        Duration wait = feed.hasNext() ? rateLimit.acquire(now()) : Duration.ZERO;
-        if (!wait.isZero()) {
-            pausedForRate = true;
-            loop.schedule(wait, () -> {
-                pausedForRate = false;
-                pump();
-            });
+    private boolean takeNext(PartitionFeed feed, List<Delivery> batch, long now) {
+        if (!feed.hasNext()) {
             return false;
         }
-        StoredMessage stored = feed.next();
+        Duration wait = connectionRate.acquireWith(bridgeRate, now);
+        if (!wait.isZero()) {
+            throttledUntil = now + wait.toNanos();
+            return false;
+        }
+        StoredMessage stored;
+        while ((stored = feed.next()) != null && !poison.admits(stored)) {
+            feed.skip(stored);
+        }
         if (stored == null) {
             return false;
         }
-        Outgoing outgoing = Outgoing.of(
-                stored.message(), settings, limits, shared.runtime().wallClock().millis());
+        Outgoing outgoing = Outgoing.of(stored.message(), settings, limits, shared.runtime().wallClock().millis());
         if (outgoing instanceof Outgoing.Impossible impossible) {
-            drop(feed, stored, impossible.reason(), 0, impossible.detail());
+            outcomes.drop(feed, stored, impossible.reason(), 0, impossible.detail());
         } else if (outgoing instanceof Outgoing.Send send) {
-            if (send.lowered()) {
-                warnOfLimits();
+            if (send.lowered() && downgradeLoggedFor != connections) {
+                downgradeLoggedFor = connections;
+                log.warn("{}: the remote's limits require a lower QoS or no retain flag; publishing to {} with QoS {} and retain={}",
+                        settings.name(), Printable.of(send.publish().topic()), send.publish().qos().value(), send.publish().retain());
             }
             Delivery delivery = new Delivery(this, feed, stored, send.publish(), feed.past(stored), now());
-            inflight++;
-            exactlyOnce += delivery.isExactlyOnce() ? 1 : 0;
+            window.add(send.publish());
             feed.sent(delivery);
-            deliveries.add(delivery);
+            batch.add(delivery);
         }
         return true;
     }
 
-    private void drop(PartitionFeed feed, StoredMessage stored, DropReason reason, int attempts, String detail) {
-        problem = connection != null && attempts > 0 ? null : problem;
-        BridgeMessage message = stored.message();
-        if (reason == DropReason.EXPIRED || reason == DropReason.TOO_OLD) {
-            feed.settle(stored, Settlement.dropped(reason));
-        } else {
-            DeadLetter letter = new DeadLetter(
-                    message,
-                    reason,
-                    attempts,
-                    detail,
-                    shared.runtime().wallClock().millis());
-            feed.setAside(
-                    stored,
-                    Settlement.dropped(reason),
-                    whenKept -> shared.sending().deadLetters().keep(letter, whenKept));
-        }
-        shared.drops()
-                .warn(suppressed -> log.warn(
-                        "mqtt_dq_publish_dropped: bridge={} topic={} bytes={} qos={} retain={} reason={}: {}; {} more dropped"
-                                + " since the last line",
-                        settings.name(),
-                        Printable.of(message.topic()),
-                        message.payload().length,
-                        message.qos().value(),
-                        message.retain(),
-                        reason.label(),
-                        detail,
-                        suppressed));
-    }
-
-    private void warnOfLimits() {
-        if (!loweredWarned) {
-            loweredWarned = true;
-            log.warn(
-                    "{}: the remote takes at most QoS {}{}; messages are sent so on this connection",
-                    name,
-                    limits.maximumQos().value(),
-                    limits.retainAvailable() ? "" : " and no retained messages");
-        }
-    }
-
-    /** Looks for answers that do not come. */
     private void scan() {
-        loop.schedule(SCAN, () -> {
-            if (!started) {
-                return;
-            }
-            feeds.forEach(PartitionFeed::acquitIfEmpty);
-            renewIfOverdue();
-            if (inflight == 0 && feeds.stream().noneMatch(PartitionFeed::isBehind)) {
-                lastProgress = now();
-            }
-            scan();
-        });
-    }
-
-    /** Brokers answer in order. Over a thin link, each message takes its time, so it counts from when it is the next. */
-    @SuppressWarnings("ReferenceEquality") // an attempt is itself
-    private void renewIfOverdue() {
-        Delivery oldest = feeds.stream()
-                .flatMap(feed -> feed.inflight().values().stream().limit(1))
-                .min((one, other) -> Long.compare(one.sentAtNanos() - other.sentAtNanos(), 0))
-                .orElse(null);
-        if (oldest != next) {
-            next = oldest;
-            nextSince = now();
-        } else if (oldest != null && now() - nextSince >= settings.ackTimeout().toNanos()) {
-            session.renew(new RemoteException(
-                    Reason.TIMEOUT,
-                    "no acknowledgement from the remote of a message for "
-                            + Printable.of(oldest.publish().topic()) + " for "
-                            + settings.ackTimeout().toSeconds() + " s"));
+        if (state == State.STOPPED) {
+            return;
         }
+        loop.schedule(SCAN, this::scan);
+        feeds.forEach(PartitionFeed::acquitIfEmpty);
+        Delivery oldest = feeds.stream().flatMap(feed -> feed.inflight().values().stream().limit(1))
+                .min((one, other) -> Long.signum(one.sentAtNanos() - other.sentAtNanos())).orElse(null);
+        if (ackTimeout.isOverdue(oldest, connection != null && connection.isTransferring(), now()) && oldest != null) {
+            session.renew(new RemoteException(Reason.TIMEOUT, "timeout: no acknowledgement from the remote of a message for "
+                    + Printable.of(oldest.publish().topic()) + " within " + settings.ackTimeout().toSeconds() + " s"));
+        }
+        // Waiting for an operator or for a rate limit that other connectors use up is not a stall.
+        boolean heldBack = paused || (now() - throttledUntil < 0 && problem() == null);
+        if (oldest == null && (heldBack || feeds.stream().noneMatch(PartitionFeed::isBehind))) {
+            lastProgress = now();
+        }
+        pump();
     }
 
-    private void publishSnapshot() {
+    /** Explains repeated disconnects; null if there is no explanation. */
+    private @Nullable String diagnosis() {
+        String conflict = takeovers.conflict(now());
+        return conflict != null ? conflict : poison.problem();
+    }
+
+    private @Nullable String problem() {
+        String diagnosis = diagnosis();
+        if (diagnosis == null) {
+            return connectionProblem != null ? connectionProblem : outcomes.rejection();
+        }
+        return connectionProblem == null ? diagnosis : connectionProblem + "; " + diagnosis;
+    }
+
+    private ConnectorSnapshot takeSnapshot() {
         long backlog = 0;
         for (PartitionFeed feed : feeds) {
             backlog += feed.backlog();
         }
-        snapshot = snapshot(backlog);
+        ConnectorSnapshot.Status status = connection == null ? ConnectorSnapshot.Status.DISCONNECTED : ConnectorSnapshot.Status.CONNECTED;
+        return new ConnectorSnapshot(index, status, backlog, window.size(), Math.max(0, connections - 1), problem());
     }
 
-    private long now() {
-        return loop.nanoTime();
-    }
+    private long now() { return loop.nanoTime(); }
 }

@@ -1,9 +1,9 @@
 package dev.mqttdq.egress;
 
 import dev.mqttdq.config.BridgeSettings;
-import dev.mqttdq.config.Profile;
 import dev.mqttdq.config.SslSettings.Verify;
 import dev.mqttdq.egress.Connector.Shared;
+import dev.mqttdq.egress.flow.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.ConnectionLog;
 import dev.mqttdq.mqtt.RenewedFiles;
@@ -13,9 +13,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,14 +32,11 @@ public final class ConnectorPool {
     private final BridgeSettings settings;
     private final SessionRuntime runtime;
     private final List<Connector> connectors;
-    /** Which of them renews its connection, or did so last. On the loop of the runtime, as all about renewals. */
-    private int renewed;
-
-    private int renewals;
+    
 
     /**
      * @param partitions by index
-     * @param outbound where attempts to publish go; ends at a {@link RemotePublisher} under a {@link RetryAdvice}
+     * @param outbound where attempts to publish go; ends at a {@link RemotePublisher} under a {@link dev.mqttdq.egress.retry.RetryAdvice}
      */
     public ConnectorPool(
             BridgeSettings settings,
@@ -56,12 +53,12 @@ public final class ConnectorPool {
                 sending,
                 new ConnectionLog(settings.name(), nanoTime),
                 new RepeatedWarning(nanoTime),
-                new RepeatedWarning(nanoTime));
-        Supplier<RateLimit> rateLimits = rateLimits(settings);
+                new RepeatedWarning(nanoTime), new AtomicLong(nanoTime.getAsLong()));
+        RateLimit rateLimit = new RateLimit(settings.maxPublishRate());
         int size = settings.poolSize();
         connectors = IntStream.range(0, size)
                 .mapToObj(index ->
-                        new Connector(shared, index, settings, rateLimits.get(), every(size, index, partitions)))
+                        new Connector(shared, index, settings, rateLimit, every(size, index, partitions)))
                 .toList();
     }
 
@@ -78,33 +75,23 @@ public final class ConnectorPool {
     public void start() {
         if (settings.remote().ssl().enable() && settings.remote().ssl().verify() == Verify.VERIFY_NONE) {
             log.warn(
-                    "{}: ssl.verify = verify_none: nobody checks that {} is who it says it is",
+                    "{}: ssl.verify = verify_none: the certificate of {} is not verified; set verify_peer",
                     settings.name(),
                     settings.remote().address());
         }
         if (settings.remote().connections() == 0) {
-            RenewedFiles.watch(settings.remote(), runtime, this::renew);
+            CredentialRotation rotation = new CredentialRotation(connectors.stream().map(this::reconnector).toList());
+RenewedFiles.watch(settings.remote(), runtime, () -> {
+log.info("{}: credentials or certificates changed; reconnecting one connection at a time", settings.name());
+rotation.start();
+});
         }
         onEach(Connector::start);
     }
 
-    /** One at a time, so that the others go on; where the first cannot connect any more, they keep what they have. */
-    private void renew() {
-        log.info("{}: login or certificates have changed; connections are renewed one after another", settings.name());
-        renewals++;
-        renewEach(renewals, connectors.size());
-    }
-
-    private void renewEach(int renewal, int left) {
-        Connector next = connectors.get(renewed);
-        next.loop()
-                .execute(() -> next.renew(() -> runtime.loop().execute(() -> {
-                    if (renewal == renewals && left > 1) {
-                        renewed = (renewed + 1) % connectors.size();
-                        renewEach(renewal, left - 1);
-                    }
-                })));
-    }
+    private Consumer<Runnable> reconnector(Connector connector) {
+return done -> connector.loop().execute(() -> connector.rotateCredentials(() -> runtime.loop().execute(done)));
+}
 
     /** Publishes other partitions from now on; the present ones must be empty. */
     public void feedFrom(List<PartitionQueue> partitions) {
@@ -122,24 +109,18 @@ public final class ConnectorPool {
 
     /** New settings that differ only in what is read when sending. */
     public void reconfigure(BridgeSettings settings) {
-        Supplier<RateLimit> rateLimits = rateLimits(settings);
-        onEach(connector -> connector.reconfigure(settings, rateLimits.get()));
+        RateLimit rateLimit = new RateLimit(settings.maxPublishRate());
+        onEach(connector -> connector.reconfigure(settings, rateLimit));
     }
 
-    /** One for all as configured, or else one for each connection as the service has it. */
-    private static Supplier<RateLimit> rateLimits(BridgeSettings settings) {
-        Profile profile = settings.remote().profile();
-        int each = profile == null ? 0 : profile.limits().rate();
-        RateLimit all = new RateLimit(settings.maxPublishRate());
-        return settings.maxPublishRate() == 0 && each > 0 ? () -> new RateLimit(each) : () -> all;
-    }
+    
 
     /** Sends no more, waits so long for what is in flight, then disconnects. */
     public void stop(Duration grace) throws InterruptedException {
         CountDownLatch idle = new CountDownLatch(connectors.size());
         onEach(connector -> connector.quiesce(idle::countDown));
         if (!idle.await(grace.toNanos(), TimeUnit.NANOSECONDS)) {
-            log.info("{}: the remote did not answer everything in time; the rest is sent again", settings.name());
+            log.info("{}: stopping with unacknowledged messages; they are resent after the next start", settings.name());
         }
         for (Connector connector : connectors) {
             connector.loop().executeAndWait(connector::stop, grace);
@@ -156,11 +137,11 @@ public final class ConnectorPool {
         return connectors.stream().map(Connector::snapshot).toList();
     }
 
-    /** When the remote last took a message, or a connector had none to send; on the loop's clock. */
+    /** The progress time of the connector that has been stuck longest, so that the others cannot hide it. */
     public long lastProgressNanos() {
         return connectors.stream()
                 .mapToLong(Connector::lastProgressNanos)
-                .reduce((one, other) -> one - other > 0 ? one : other)
+                .reduce((one, other) -> one - other < 0 ? one : other)
                 .orElseThrow();
     }
 }

@@ -1,41 +1,91 @@
 package dev.mqttdq.egress;
 
+import dev.mqttdq.egress.retry.AttemptHistory;
+import dev.mqttdq.egress.retry.PoisonDetector;
+import dev.mqttdq.egress.retry.PublishAttempt;
+import dev.mqttdq.egress.retry.PublishFailure;
+import dev.mqttdq.egress.retry.RetryPolicy;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.OutboundPublish;
 import dev.mqttdq.mqtt.RemoteException;
-import dev.mqttdq.mqtt.RemoteException.Reason;
+import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.StoredMessage;
+import java.time.Duration;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One attempt to publish one message on one connection. It is given the answer, or why it could not begin.
- *
- * @param connector whose attempt it is
- * @param feed the partition it came from
- * @param past what happened to the message before
- * @param sentAtNanos when the attempt began, on the loop's clock
- */
-record Delivery(
-        Connector connector,
-        PartitionFeed feed,
-        StoredMessage stored,
-        OutboundPublish publish,
-        Attempts.Past past,
-        long sentAtNanos)
-        implements Consumer<@Nullable RemoteException> {
+/** One attempt to publish a stored message on one connection. Belongs to the connector's loop. */
+final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteException> {
+
+    private final Connector connector;
+    private final PartitionFeed feed;
+    private final StoredMessage stored;
+    private final OutboundPublish publish;
+    private final AttemptHistory.Past past;
+    private final long sentAtNanos;
+
+    /** Null once the attempt is complete. */
+    private @Nullable BiConsumer<PublishAttempt, @Nullable PublishFailure> observer;
+
+    Delivery(Connector connector, PartitionFeed feed, StoredMessage stored, OutboundPublish publish, AttemptHistory.Past past, long sentAtNanos) {
+        this.connector = connector; this.feed = feed; this.stored = stored; this.publish = publish; this.past = past; this.sentAtNanos = sentAtNanos;
+    }
+
+    PartitionFeed feed() { return feed; }
+
+    StoredMessage stored() { return stored; }
+
+    OutboundPublish publish() { return publish; }
+
+    AttemptHistory.Past past() { return past; }
+
+    long sentAtNanos() { return sentAtNanos; }
+
+    boolean needsAcknowledgement() { return publish.qos() != Qos.AT_MOST_ONCE; }
+
+    /** The connection's result callback. */
+    @Override
+    public void accept(@Nullable RemoteException rejection) {
+        if (rejection == null) {
+            complete(null);
+        } else {
+            // Through the loop, which adds the bridge's name to log lines.
+            connector.loop().runNow(() -> complete(new PublishFailure(PublishFailure.Kind.REJECTED, rejection)));
+        }
+    }
 
     @Override
-    public void accept(@Nullable RemoteException refusal) {
-        connector.answered(this, refusal);
+    public void onResult(BiConsumer<PublishAttempt, @Nullable PublishFailure> observer) { this.observer = observer; }
+
+    @Override
+    public void complete(@Nullable PublishFailure failure) {
+        BiConsumer<PublishAttempt, @Nullable PublishFailure> once = observer;
+        if (once != null) {
+            observer = null;
+            connector.completed(this, failure);
+            once.accept(this, failure);
+        }
     }
 
-    boolean isExactlyOnce() {
-        return publish.qos() == Qos.EXACTLY_ONCE;
-    }
+    @Override
+    public int number() { return past.attempts() + 1; }
 
-    /** Whether the remote itself has answered. That a message of QoS 0 was written says nothing of it. */
-    boolean provesConnection(@Nullable RemoteException refusal) {
-        return refusal == null ? publish.qos() != Qos.AT_MOST_ONCE : refusal.reason() == Reason.REASON_CODE;
+    @Override
+    public RetryPolicy policy() { return connector.retryPolicy(); }
+
+    @Override
+    public void settle() { connector.outcomes().published(this); }
+
+    @Override
+    public void retryAfter(Duration delay, RemoteException cause) { connector.outcomes().retry(this, delay, cause); }
+
+    @Override
+    public void requeue(boolean countsAsAttempt) { feed.recordFailure(stored, past.cut(countsAsAttempt)); }
+
+    @Override
+    public void deadLetter(DropReason reason, RemoteException cause) {
+        String hint = reason == DropReason.HUNG_UP ? PoisonDetector.hint(publish) : "";
+        connector.outcomes().drop(feed, stored, reason, number(), cause.getMessage() + hint);
     }
 }

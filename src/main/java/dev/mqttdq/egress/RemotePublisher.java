@@ -1,5 +1,6 @@
 package dev.mqttdq.egress;
 
+import dev.mqttdq.egress.retry.PublishAttempt;
 import dev.mqttdq.mqtt.PublishingConnection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,12 +19,12 @@ public final class RemotePublisher extends AbstractReplyProducingMessageHandler 
      *
      * @param alone whether it is a single one, to find out whether that is why connections ended
      */
-    record Deliveries(PublishingConnection connection, boolean alone, List<Delivery> all) {}
+    record Deliveries(PublishingConnection connection, boolean alone, List<Delivery> attempts) implements PublishAttempt.Batch {}
 
     @Override
     protected @Nullable Object handleRequestMessage(Message<?> message) {
         Deliveries deliveries = (Deliveries) message.getPayload();
-        for (Delivery delivery : deliveries.all()) {
+        for (Delivery delivery : deliveries.attempts()) {
             if (deliveries.alone()) {
                 deliveries.connection().publishAlone(delivery.publish(), delivery);
             } else {

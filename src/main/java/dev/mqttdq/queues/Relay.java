@@ -13,6 +13,7 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
+import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.InboundPublish;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.Network;
@@ -101,7 +102,7 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
                 false,
                 null,
                 entrance.certificates());
-        SessionSettings settings = SessionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry());
+        SessionSettings settings = SessionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry()).with(ConnectionOptions.DEFAULT.announcingPacketLimit());
         session = SupervisedSession.subscribing(
                 changes,
                 loop,
@@ -162,7 +163,9 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
     @Override
     public void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
         long now = InstantSource.system().millis();
-        List<Waiting> arrived = publishes.stream()
+        // A skipped message has no payload and must not be consumed.
+publishes.stream().filter(publish -> publish.skipped() != null).forEach(publish -> connection.refuse(publish.packetId()));
+List<Waiting> arrived = publishes.stream().filter(publish -> publish.skipped() == null)
                 .map(publish -> new Waiting(connection, publish.packetId(), publish.message(now)))
                 .toList();
         held.take(arrived.stream().mapToLong(one -> one.message().weight()).sum());

@@ -1,14 +1,18 @@
 package dev.mqttdq.egress;
 
+import static io.netty.handler.codec.mqtt.MqttMessageType.CONNECT;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
+import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Packet;
 import dev.mqttdq.testkit.Reaction;
 import dev.mqttdq.testkit.RemoteSide;
@@ -31,6 +35,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Remotes that end the connection at a message they do not want, as many cloud services do, and say nothing else about it. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -107,11 +112,14 @@ class HangUpsIT {
             bridge.appendAll(ordinary(0, which.after));
             bridge.append(which.taboo.message);
             bridge.appendAll(ordinary(which.after, MESSAGES));
-            bridge.start();
-            bridge.awaitDrained();
+            // Without a later message as a control, nothing would show that the remote still accepts any.
+bridge.append(controlTopic(which.taboo.message.topic()), "", Qos.AT_LEAST_ONCE);
+bridge.start();
 
-            assertThat(bridge.counters().publish()).isEqualTo(MESSAGES);
-            assertThat(bridge.counters().drop(DropReason.HUNG_UP)).isOne();
+bridge.awaitDrained();
+
+assertThat(bridge.counters().publish()).isEqualTo(MESSAGES + 1);
+assertThat(bridge.counters().drop(DropReason.HUNG_UP)).isOne();
             assertThat(bridge.deadLetters().messages())
                     .hasSize(1)
                     .first()
@@ -131,7 +139,63 @@ class HangUpsIT {
         }
     }
 
-    private static List<BridgeMessage> ordinary(int from, int to) {
+    private static String controlTopic(String inPartitionOf) {
+return IntStream.range(0, 100).mapToObj(i -> "control/" + i).filter(topic -> TopicHash.partition(topic, 4) == TopicHash.partition(inPartitionOf, 4)).findFirst().orElseThrow();
+}
+
+@ParameterizedTest
+@ValueSource(booleans = {true, false})
+void keepsEveryMessageWhileTheRemoteAcceptsNone(boolean reportsQuota) {
+peer.on(PUBLISH, reportsQuota ? Reaction.bytes(new byte[] {(byte) 0xe0, 2, (byte) 0x97, 0}) : Reaction.HANG_UP);
+try (RemoteSide bridge = RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).maxPublishRetries(2).build(directory), InstantSource.system())) {
+bridge.appendAll(ordinary(0, reportsQuota ? 1 : 3));
+bridge.start();
+peer.awaitReceived(CONNECT, reportsQuota ? 3 : 14);
+bridge.awaitProblem(reportsQuota ? "quota exceeded" : "all are kept");
+peer.on(PUBLISH, Reaction.ANSWER);
+
+assertThat(bridge.awaitDrained().counters().drop()).isZero();
+}
+}
+
+@Test
+void manyPoisonMessagesDoNotBlockOtherTopics() {
+peer.on(PUBLISH, exchange -> (exchange.packet().qos() == 2 ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
+try (RemoteSide bridge = RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).build(directory), InstantSource.system())) {
+bridge.appendAll(IntStream.range(0, 100).mapToObj(i -> Taboo.message("bad/" + i, TEXT, Qos.EXACTLY_ONCE, false)).toList());
+bridge.appendAll(ordinary(0, 100));
+bridge.start();
+
+await().atMost(Duration.ofMinutes(1)).until(() -> bridge.counters().publish() == 100);
+assertThat(peer.connections()).isLessThan(40);
+bridge.awaitProblem("remote_qos = 1");
+}
+}
+
+@Test
+void usesTheNextMessageOfTheTopicIfThereIsNoOtherControl() {
+peer.on(PUBLISH, exchange -> (exchange.packet().text().equals("0 ") ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
+try (RemoteSide bridge = RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).build(directory), InstantSource.system())) {
+bridge.appendEach("t", 0, 5, Qos.AT_LEAST_ONCE);
+bridge.start();
+
+assertThat(bridge.awaitDrained().counters().publish()).isEqualTo(4);
+assertThat(bridge.deadLetters().texts()).containsExactly("0 ");
+}
+}
+
+@Test
+void namesAClientIdThatTwoSitesShare() {
+try (Mosquitto broker = Mosquitto.started()) {
+BridgeSettingsBuilder settings = BridgeSettingsBuilder.to(broker.port()).version(ProtocolVersion.V4);
+try (RemoteSide one = RemoteSide.started(settings.name("one").build(directory));
+RemoteSide two = RemoteSide.started(settings.name("two").build(directory))) {
+await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(one.connector().problem() + two.connector().problem()).contains("same client ID 'connector-0'"));
+}
+}
+}
+
+private static List<BridgeMessage> ordinary(int from, int to) {
         return IntStream.range(from, to)
                 .mapToObj(i -> Taboo.message(
                         "t/" + i % TOPICS,

@@ -594,7 +594,7 @@ class PartitionFeedTest {
     private void loseConnection() {
         feed.inflight()
                 .values()
-                .forEach(cut -> feed.cutOff(cut.stored(), cut.past().cut(true, false), false));
+                .forEach(cut -> feed.recordFailure(cut.stored(), cut.past().cut(true)));
         feed.rewind();
     }
 

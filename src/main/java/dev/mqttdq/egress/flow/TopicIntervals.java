@@ -1,4 +1,4 @@
-package dev.mqttdq.egress;
+package dev.mqttdq.egress.flow;
 
 import java.time.Duration;
 import java.util.Iterator;
@@ -11,7 +11,7 @@ import java.util.Map;
  *
  * <p>Belongs to the loop of the connector.
  */
-final class TopicIntervals {
+public final class TopicIntervals {
 
     private static final int MOST_TOPICS = 50_000;
 
@@ -19,13 +19,13 @@ final class TopicIntervals {
     private final Map<String, Long> sentAt = new LinkedHashMap<>();
 
     /** For how long no message of this topic is to go, in nanoseconds; nothing or less where one may now. */
-    long wait(String topic, Duration interval, long now) {
+    public long wait(String topic, Duration interval, long now) {
         Long sent = interval.isZero() ? null : sentAt.get(topic);
         return sent == null ? 0 : sent + interval.toNanos() - now;
     }
 
     /** A message goes out. */
-    void sent(String topic, Duration interval, long now) {
+    public void sent(String topic, Duration interval, long now) {
         Iterator<Long> first = sentAt.values().iterator();
         while (first.hasNext()) {
             boolean isOver = now - first.next() >= interval.toNanos();
@@ -42,7 +42,7 @@ final class TopicIntervals {
     }
 
     /** It did not arrive, as far as is known. */
-    void notTaken(String topic) {
+    public void notTaken(String topic) {
         sentAt.remove(topic);
     }
 }

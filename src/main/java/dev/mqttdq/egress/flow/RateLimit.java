@@ -1,12 +1,9 @@
-package dev.mqttdq.egress;
+package dev.mqttdq.egress.flow;
 
 import java.time.Duration;
 
-/**
- * At most so many messages per second, spread evenly with bursts of up to a tenth of a second; for all connectors of a
- * bridge together. Thread-safe.
- */
-final class RateLimit {
+/** Spreads messages evenly at a maximum rate, with bursts of up to a tenth of a second. Thread-safe. */
+public final class RateLimit {
 
     private static final long SECOND = 1_000_000_000L;
     private static final long BURST = SECOND / 10;
@@ -16,12 +13,24 @@ final class RateLimit {
     private boolean begun;
 
     /** @param perSecond 0: no limit */
-    RateLimit(int perSecond) {
+    public RateLimit(int perSecond) {
         interval = perSecond == 0 ? 0 : SECOND / perSecond;
     }
 
-    /** Takes the right to send one message; where there is none now, returns how long to wait for it instead. */
-    Duration acquire(long nowNanos) {
+    /** Takes a permit from both limits or from neither. This one must not be shared between threads. */
+public Duration acquireWith(RateLimit shared, long nowNanos) {
+Duration wait = acquire(nowNanos);
+if (wait.isZero()) {
+wait = shared.acquire(nowNanos);
+if (!wait.isZero()) { refund(); }
+}
+return wait;
+}
+
+private synchronized void refund() { next -= interval; }
+
+/** Takes a permit for one message and returns zero, or returns the time until there is one. */
+    public Duration acquire(long nowNanos) {
         return interval == 0 ? Duration.ZERO : acquireOne(nowNanos);
     }
 

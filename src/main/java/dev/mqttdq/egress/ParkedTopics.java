@@ -1,0 +1,277 @@
+package dev.mqttdq.egress;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.StorageSettings.Keep;
+import dev.mqttdq.egress.flow.ReadAheadMemory;
+import dev.mqttdq.egress.flow.TopicIntervals;
+import dev.mqttdq.egress.retry.AttemptHistory;
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.Settlement;
+import dev.mqttdq.store.StoredMessage;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Future;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The topics of a partition that wait for a retry or for {@code topic_interval_ms}, while other topics continue. Only offsets are kept;
+ * the messages are read again, in order, when their topic resumes. Belongs to the connector's loop.
+ */
+final class ParkedTopics {
+
+    private static final int RESUMED_BATCH = 32;
+
+    private final PartitionQueue queue;
+    private final EventLoop loop;
+    private final Runnable wakeUp;
+    private final Supplier<BridgeSettings> settings;
+    private final ReadAheadMemory memory;
+    private final AttemptHistory attempts;
+    private final Set<Long> inflight;
+    private final TopicIntervals intervals = new TopicIntervals();
+    private final Map<String, Parked> parked = new HashMap<>();
+    private final Deque<StoredMessage> ready = new ArrayDeque<>();
+
+    /** Topics that resume as soon as there is memory for their messages. */
+    private final Set<Parked> due = new LinkedHashSet<>();
+
+    private int parkedCount;
+
+    /** Messages that are being read again or are {@link #ready}. */
+    private int fetched;
+
+    private int generation;
+
+    /** @param inflight a live view of the offsets in flight */
+    ParkedTopics(PartitionQueue queue, EventLoop loop, Runnable wakeUp, Supplier<BridgeSettings> settings, ReadAheadMemory memory, AttemptHistory attempts, Set<Long> inflight) {
+        this.queue = queue; this.loop = loop; this.wakeUp = wakeUp; this.settings = settings; this.memory = memory; this.attempts = attempts; this.inflight = inflight;
+    }
+
+    /** The messages held as offsets. */
+    int waiting() { return parkedCount; }
+
+    int size() { return parkedCount + fetched; }
+
+    boolean hasReady() { return !ready.isEmpty(); }
+
+    /** Whether any message waits for the remote rather than for its topic interval. */
+    boolean isBehind() { return fetched > 0 || !parked.values().stream().allMatch(Parked::isEarly); }
+
+    void intervalChanged() { List.copyOf(parked.values()).forEach(Parked::reconsider); }
+
+    /** The next message of a resumed topic, or null. */
+    @Nullable StoredMessage poll() {
+        StoredMessage resumed = ready.poll();
+        fetched -= resumed == null ? 0 : 1;
+        return resumed;
+    }
+
+    /** Parks a message that may not be sent yet, and returns whether it did. */
+    boolean parkIfBlocked(StoredMessage message) {
+        String topic = message.message().topic();
+        Parked blocked = parked.get(topic);
+        if (blocked != null) {
+            memory.release(message.message().weight());
+            blocked.add(message.offset(), message.message().weight());
+            return true;
+        }
+        long nanos = Math.max(attempts.wait(message.offset(), loop.nanoTime()), untilInterval(topic));
+        if (nanos > 0) {
+            park(message, Duration.ofNanos(nanos));
+        }
+        return nanos > 0;
+    }
+
+    void park(StoredMessage message, Duration delay) {
+        int weight = message.message().weight();
+        memory.release(weight);
+        parked.computeIfAbsent(message.message().topic(), Parked::new).refused(message.offset(), weight, delay);
+    }
+
+    void startInterval(String topic, long nowNanos) { intervals.sent(topic, settings.get().topicInterval(), nowNanos); }
+
+    void cancelInterval(String topic) { intervals.notTaken(topic); }
+
+    private long untilInterval(String topic) { return intervals.wait(topic, settings.get().topicInterval(), loop.nanoTime()); }
+
+    /** A message no longer blocks its topic. */
+    void settled(StoredMessage message) {
+        Parked blocked = parked.get(message.message().topic());
+        if (blocked != null) {
+            blocked.passed(message.offset());
+        }
+    }
+
+    void fetchDue() {
+        while (!due.isEmpty() && memory.available() > 0) {
+            Parked next = due.iterator().next();
+            due.remove(next);
+            next.fetch();
+        }
+    }
+
+    /** Forgets all messages and ignores pending reads and timers. */
+    void clear() {
+        generation++;
+        ready.clear();
+        parked.clear();
+        due.clear();
+        parkedCount = 0;
+        fetched = 0;
+    }
+
+    /** One topic. It resumes in rounds: a single message first, then batches. A rejection parks the rest of the round again. */
+    private final class Parked {
+
+        private final String topic;
+        /** The weight of each message that waits, by offset. */
+        private final TreeMap<Long, Integer> waiting = new TreeMap<>();
+        /** The same of this round: being fetched, ready or sent. */
+        private final Map<Long, Integer> out = new HashMap<>();
+
+        private final int born = generation;
+        /** Until when nothing of the topic goes; null where something may. */
+        private @Nullable Future<?> rest;
+        /** Whether that is only because of the interval. */
+        private boolean early;
+
+        private int round;
+        private int batch = 1;
+
+        Parked(String topic) {
+            this.topic = topic;
+        }
+
+        void add(long offset, int weight) {
+            if (waiting.put(offset, weight) == null) {
+                parkedCount++;
+            }
+            keepLast();
+        }
+
+        private void keepLast() {
+            boolean latest = settings.get().queue().keep() == Keep.LATEST;
+            while (waiting.size() > 1
+                    && (latest || !settings.get().topicInterval().isZero())) {
+                long offset = waiting.pollFirstEntry().getKey();
+                parkedCount--;
+                attempts.ended(offset);
+                queue.settle(offset, Settlement.dropped(latest ? DropReason.REPLACED : DropReason.TOPIC_INTERVAL));
+            }
+        }
+
+        void refused(long offset, int weight, Duration delay) {
+            out.remove(offset);
+            add(offset, weight);
+            endRound();
+            rest(delay);
+        }
+
+        private void rest(Duration delay) {
+            if (rest == null) {
+                rest = loop.schedule(delay, this::wakeUp);
+                early = untilInterval(topic) > 0;
+            }
+        }
+
+        private void wakeUp() {
+            rest = null;
+            resume();
+        }
+
+        boolean isEarly() {
+            return rest != null && early;
+        }
+
+        void reconsider() {
+            if (rest != null && early) {
+                rest.cancel(false);
+                wakeUp();
+            }
+        }
+
+        private void endRound() {
+            round++;
+            batch = 1;
+            out.keySet().removeAll(inflight);
+            if (out.isEmpty()) {
+                return;
+            }
+            out.forEach((offset, weight) -> {
+                fetched--;
+                memory.release(weight);
+                add(offset, weight);
+            });
+            ready.removeIf(message -> out.containsKey(message.offset()));
+            out.clear();
+        }
+
+        /** A message of this topic is through: so may the others be. */
+        void passed(long offset) {
+            if (out.remove(offset) != null) {
+                batch = RESUMED_BATCH;
+            }
+            resume();
+        }
+
+        /** Begins a round; the topic is free when none is left. */
+        private void resume() {
+            if (rest != null || born != generation || !out.isEmpty()) {
+                return;
+            }
+            keepLast();
+            long nanos = untilInterval(topic);
+            if (waiting.isEmpty()) {
+                parked.remove(topic);
+            } else if (nanos > 0) {
+                rest(Duration.ofNanos(nanos));
+            } else {
+                due.add(this);
+                fetchDue();
+            }
+        }
+
+        void fetch() {
+            while (rest == null && out.size() < batch && !waiting.isEmpty() && memory.available() > 0) {
+                if (!memory.reserve(waiting.firstEntry().getValue())) {
+                    due.add(this);
+                    return;
+                }
+                Map.Entry<Long, Integer> first = waiting.pollFirstEntry();
+                long offset = first.getKey();
+                parkedCount--;
+                fetched++;
+                memory.add(first.getValue());
+                out.put(offset, first.getValue());
+                int asked = round;
+                queue.fetch(offset, messages -> loop.execute(() -> fetched(asked, offset, messages)));
+            }
+        }
+
+        private void fetched(int asked, long offset, List<StoredMessage> messages) {
+            if (born != generation || asked != round) {
+                return;
+            }
+            if (messages.isEmpty()) {
+                // It has ended meanwhile, and nobody else will say so.
+                fetched--;
+                memory.release(out.getOrDefault(offset, 0));
+                attempts.ended(offset);
+                passed(offset);
+            } else {
+                ready.addAll(messages);
+            }
+            wakeUp.run();
+        }
+    }
+}

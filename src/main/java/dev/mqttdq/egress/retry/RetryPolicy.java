@@ -1,0 +1,34 @@
+package dev.mqttdq.egress.retry;
+
+import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.store.DropReason;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether and when a failed message is retried.
+ *
+ * @param maxAttempts {@code max_publish_retries}: total attempts; 0 acts as 1, and -1 is unlimited
+ */
+public record RetryPolicy(int maxAttempts) {
+
+    /** Some brokers enforce a size limit that they do not announce. */
+    private static final int PACKET_TOO_LARGE = 0x95;
+
+    private static final BackOff BACK_OFF = new BackOff();
+
+    /** Returns the reason to dead-letter the message, or null to retry it. */
+    @Nullable DropReason deadLetterReason(PublishFailure failure, int attempt) {
+        DropReason exhausted = maxAttempts >= 0 && attempt >= maxAttempts ? DropReason.RETRIES_EXHAUSTED : null;
+        return switch (failure.kind()) {
+            case REJECTED -> failure.cause().code() == PACKET_TOO_LARGE ? DropReason.PACKET_TOO_LARGE : exhausted;
+            case INTERRUPTED -> null;
+            case INTERRUPTED_ALONE -> exhausted;
+            case POISON -> DropReason.HUNG_UP;
+        };
+    }
+
+    Duration backOff(int attempt) {
+        return BACK_OFF.after(attempt);
+    }
+}
