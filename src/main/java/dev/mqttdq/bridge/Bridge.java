@@ -124,7 +124,7 @@ final class Bridge implements Running {
         try {
             partitions.retireSurplus();
         } catch (StorageException e) {
-            log.error("{}: an emptied partition stays: {}", settings.name(), e.getMessage());
+            log.error("{}: cannot delete a drained partition: {}", settings.name(), e.getMessage());
         }
         connectors.feedFrom(partitions.publishing());
         watchSurplus();

@@ -53,8 +53,8 @@ final class BridgeCounters {
         this.nanoTime = nanoTime;
         this.registry = registry;
         source = new SourceMonitor(bridge, nanoTime);
-        enqueue = timer("mqtt_dq_enqueue_latency", "From arrival to the disk", bridge);
-        publish = timer("mqtt_dq_publish_latency", "From sending to the remote's acknowledgement", bridge);
+        enqueue = timer("mqtt_dq_enqueue_latency", "Latency from receiving a message to storing it", bridge);
+        publish = timer("mqtt_dq_publish_latency", "Latency from publishing a message to its acknowledgement", bridge);
     }
 
     private Timer timer(String name, String description, String bridge) {

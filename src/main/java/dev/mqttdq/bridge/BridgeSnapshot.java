@@ -35,19 +35,19 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param source The broker it is subscribed at: local, or the name of a remote
  * @param remote The broker it forwards to: the name of a remote, or local
  * @param paused Whether an operator stopped it from sending
- * @param enqueue Messages accepted, those found on disk at start included
- * @param dequeue Messages durably finished
- * @param publish Messages the remote took
- * @param drop Messages given up
- * @param dropByReason Messages given up, by reason; reasons that never occurred are absent
- * @param retriedByReason Attempts repeated, by reason; reasons that never occurred are absent
- * @param deadLetters Messages that the remote does not take, kept to be sent again or deleted
- * @param lastDeadLetter The last of them since the start, by topic, with the reason; null for none
- * @param losing What is being lost, and why; null where nothing was in the last minutes
- * @param since When it became so; counted anew when the service starts
- * @param fullAt When the limit of a partition, or the volume, is full at the present rate; null: not in sight
- * @param drainedAt When all that waits is through at the present rate; null: not in sight, or nothing waits
- * @param freeBytes Free bytes of the volume its queue lies on; 0: not known
+ * @param enqueue Messages accepted, including those found on disk at startup
+ * @param dequeue Messages settled on disk (published or dropped)
+ * @param publish Messages delivered to the remote
+ * @param drop Messages dropped or dead-lettered
+ * @param dropByReason Drops by reason; reasons that never occurred are absent
+ * @param retriedByReason Retries by reason; reasons that never occurred are absent
+ * @param deadLetters Dead letters stored on disk
+ * @param lastDeadLetter Topic and reason of the latest dead letter since startup; null if there is none
+ * @param losing Rate and reason of message loss; null if there was none in the last five minutes
+ * @param since When the current status began; resets at startup
+ * @param fullAt Estimated time at which a partition or the volume is full; null if not foreseeable
+ * @param drainedAt Estimated time at which the backlog is delivered; null if it is empty or not shrinking
+ * @param freeBytes Free bytes of the queue's volume; 0 if unknown
  * @param local the session at the source, in the worst state of any node
  * @param problem why no messages come in, or not as they should, or why the bridge does not run; null for nothing
  * @param stalled whether messages wait and none was acknowledged for {@link StatusRules#STALL_LIMIT}
@@ -268,13 +268,13 @@ public record BridgeSnapshot(
         return enabled ? "enabled" : "disabled";
     }
 
-    /** What there is of it: workers and stores. */
+    /** The state of its workers and stores. */
     @JsonProperty
     public RuntimeState runtimeState() {
         return StatusRules.runtimeState(this);
     }
 
-    /** How it does. */
+    /** The overall status. */
     @JsonProperty
     public BridgeStatus status() {
         return StatusRules.status(this);
@@ -286,13 +286,13 @@ public record BridgeSnapshot(
         return StatusRules.reason(this);
     }
 
-    /** What to do about that, or about a queue that fills, in a sentence; null where there is nothing to do. */
+    /** The recommended action; null if none is needed. */
     @JsonProperty
     public @Nullable String advice() {
         return StatusRules.advice(this);
     }
 
-    /** Whether it is not ok only because it is about to begin. */
+    /** Whether the status is not ok only because the bridge is starting. */
     @JsonProperty
     boolean starting() {
         return StatusRules.isStarting(this);
@@ -322,7 +322,7 @@ public record BridgeSnapshot(
         return connectors.stream().mapToLong(ConnectorSnapshot::inflight).sum();
     }
 
-    /** How long the oldest message has waited; 0 for none. */
+    /** Age of the oldest message; 0 if there is none. */
     @JsonProperty
     long oldestAgeMs() {
         return buffers.stream().mapToLong(BufferSnapshot::oldestAgeMs).max().orElse(0);
@@ -334,7 +334,7 @@ public record BridgeSnapshot(
         return buffers.stream().mapToLong(BufferSnapshot::diskBytes).sum();
     }
 
-    /** Most bytes of all its partitions. */
+    /** Combined size limit of its partitions. */
     @JsonProperty
     long limitBytes() {
         return buffers.stream().mapToLong(BufferSnapshot::limitBytes).sum();
@@ -343,8 +343,8 @@ public record BridgeSnapshot(
     /**
      * Messages that are lost.
      *
-     * @param reason that of most
-     * @param perMinute on the average since it began
+     * @param reason The most frequent drop reason
+     * @param perMinute Average since the loss began
      */
     @JsonNaming(SnakeCaseStrategy.class)
     public record Losing(String reason, double perMinute) {

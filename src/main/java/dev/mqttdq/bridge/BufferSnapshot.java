@@ -15,8 +15,8 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param buffered Messages on disk, not yet handed to a connector
  * @param diskBytes Bytes of its files
  * @param limitBytes queue.max_total_bytes
- * @param oldestAgeMs How long its oldest message has waited; 0 for none
- * @param problem What is wrong with it; null for nothing
+ * @param oldestAgeMs Age of its oldest message; 0 if there is none
+ * @param problem The current error; null if there is none
  * @param broken whether it cannot store now; only nodes tell one another
  */
 @JsonNaming(SnakeCaseStrategy.class)

@@ -75,7 +75,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         }
         configuration = next;
         running.reconfigure(settings());
-        log.info("{}: new settings for sending are in force", this);
+        log.info("{}: applied the new settings without reconnecting", this);
         return true;
     }
 
@@ -171,10 +171,10 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
             return;
         }
         if (ending.test(queue)) {
-            throw new StorageException(StorageException.Kind.LOCKED, "bridge '" + former + "' has not ended yet");
+            throw new StorageException(StorageException.Kind.LOCKED, "bridge '" + former + "' is still stopping");
         }
         context.engine().bridgeLogs().adopt(directory, queue);
-        log.info("{}: has the messages now that waited for '{}'", this, former);
+        log.info("{}: took over the backlog of renamed bridge '{}'", this, former);
     }
 
     @Override
@@ -200,7 +200,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         }
         if (problem() == null && context.engine().bridgeLogs().exists(directory)) {
             log.warn(
-                    "{}: disabled in the configuration; its queue in {} is purged, {} messages with it",
+                    "{}: disabled in the configuration; its queue in {} is purged ({} messages)",
                     this,
                     directory,
                     counters.queued());

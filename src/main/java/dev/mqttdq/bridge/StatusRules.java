@@ -69,9 +69,11 @@ public final class StatusRules {
         if (error != null && error.contains(TakeoverDetector.MARKER)) {
             return "Give each site its own clientid_prefix";
         }
-        if (error != null && error.contains(PoisonDetector.MARKER)) { return "Check the remote's log, quota, ACL rules and message limits; queued messages stay on disk"; }
-return finding == Finding.OK && bridge.fullAt() != null
-                ? "Have the remote take more, or raise queue.max_total_bytes while there is room"
+        if (error != null && error.contains(PoisonDetector.MARKER)) {
+            return "Check the remote's log, quota, ACL rules and message limits; queued messages stay on disk";
+        }
+        return finding == Finding.OK && bridge.fullAt() != null
+                ? "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes"
                 : naming(bridge.source(), finding.advice);
     }
 
@@ -166,8 +168,10 @@ return finding == Finding.OK && bridge.fullAt() != null
             return bridge.deadLetters() > 0 ? Finding.NOT_TAKEN : Finding.LOSING;
         }
         String problem = remoteProblem(bridge);
-if (problem != null) {
-return problem.contains(TakeoverDetector.MARKER) || problem.contains(PoisonDetector.MARKER) ? Finding.UNSTABLE : Finding.REFUSING;
+        if (problem != null) {
+            return problem.contains(TakeoverDetector.MARKER) || problem.contains(PoisonDetector.MARKER)
+                    ? Finding.UNSTABLE
+                    : Finding.REFUSING;
         }
         return bridge.incomplete() ? Finding.CLUSTER_PARTIAL : Finding.OK;
     }
@@ -239,41 +243,41 @@ return problem.contains(TakeoverDetector.MARKER) || problem.contains(PoisonDetec
                 BridgeStatus.DISABLED,
                 StatusRules::anyProblem,
                 "Bridge disabled in config; workers stopped, queue not yet purged",
-                "Let the service delete the queue's directory; it tries again by itself"),
+                "Check the permissions of the queue directory; the purge is retried automatically"),
         STARTING(BridgeStatus.PARTIAL, null, "The bridge is starting", null),
         CONNECTING(BridgeStatus.DISCONNECTED, null, "The bridge is connecting to the remote", null),
         WORKERS_MISSING(
                 BridgeStatus.ERROR,
                 StatusRules::anyProblem,
                 "Expected bridge workers are missing",
-                "Mend what is named here; the bridge tries again by itself"),
+                "Fix the reported error; the bridge restarts automatically"),
         STORE_BROKEN(
                 BridgeStatus.ERROR,
                 StatusRules::storeProblem,
                 "A queue partition cannot store messages",
-                "Make room on the volume, or give the service access to it; the local broker keeps the messages"
+                "Free disk space or fix the permissions of the volume; the local broker keeps the messages"
                         + " meanwhile"),
         SUBSCRIPTION_REFUSED(
                 BridgeStatus.ERROR,
                 BridgeSnapshot::problem,
                 "The local broker refused the subscription",
-                "Allow this service the bridge's filter_topic at the local broker"),
+                "Check that the local broker supports this subscription and that its ACL rules allow filter_topic"),
         NONE_CONNECTED(
                 BridgeStatus.DISCONNECTED,
                 StatusRules::remoteProblem,
                 "All connector slots are disconnected",
-                "See whether the remote runs, can be reached from here, and takes this login; messages wait on disk"),
+                "Check that the remote is reachable and accepts the credentials; messages are queued on disk"),
         NOBODY_ANSWERED(BridgeStatus.DISCONNECTED, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES),
         SOME_CONNECTED(
                 BridgeStatus.PARTIAL,
                 StatusRules::remoteProblem,
                 "Only part of the connector capacity is connected",
-                "See whether the remote limits connections, or another client has the same client id"),
+                "The other connections are retrying with back-off; if this persists, check the remote's connection limit"),
         LOCAL_DISCONNECTED(
                 BridgeStatus.PARTIAL,
                 BridgeSnapshot::problem,
                 "The local broker is not connected",
-                "See whether the local broker runs and takes this login"),
+                "Check that the local broker is reachable and accepts the credentials"),
         SUBSCRIBING(
                 BridgeStatus.PARTIAL,
                 BridgeSnapshot::problem,
@@ -283,47 +287,48 @@ return problem.contains(TakeoverDetector.MARKER) || problem.contains(PoisonDetec
                 BridgeStatus.PARTIAL,
                 BridgeSnapshot::problem,
                 "Messages run in a loop between bridges",
-                "Change filter_topic or remote_topic of one of them, so that nothing comes back"),
+                "Change filter_topic or remote_topic of one bridge to break the loop"),
         PAUSED(
                 BridgeStatus.PARTIAL,
                 null,
                 "Paused by an operator; messages collect on disk",
-                "Resume it when the remote may have messages again"),
+                "Resume the bridge to deliver the backlog"),
         STALLED(
                 BridgeStatus.PARTIAL,
                 StatusRules::anyProblem,
                 "Messages are waiting but the remote has acknowledged none for over " + STALL_LIMIT.toSeconds() + " s",
-                "See whether the remote is overloaded or refuses these topics"),
-        DRAINING(BridgeStatus.PARTIAL, null, "Draining for scale-down; takes no more messages", null),
+                "Check the link and the remote's load and ACL rules; a large message on a slow link may still be in transit"),
+        DRAINING(BridgeStatus.PARTIAL, null, "Draining for scale-down; not accepting new messages", null),
         DRAINING_DISCONNECTED(
                 BridgeStatus.DISCONNECTED,
                 StatusRules::remoteProblem,
-                "Draining for scale-down; takes no more messages, and all connector slots are disconnected",
-                "See whether the remote runs and can be reached from here, before this instance goes"),
+                "Draining for scale-down; not accepting new messages, and all connector slots are disconnected",
+                "Restore the connection to the remote before removing this instance"),
         STORE_DAMAGED(
                 BridgeStatus.PARTIAL,
                 StatusRules::storeProblem,
                 "A queue partition lost messages when it was opened",
-                "See the log for what is known to be lost, and check the volume"),
+                "Check the log for the lost messages, and the volume for faults"),
         SOURCE_WARNING(BridgeStatus.PARTIAL, StatusRules::sourceProblem, "Possible message loss at the source", null),
         LOSING(
                 BridgeStatus.PARTIAL,
                 StatusRules::lossesProblem,
                 "Messages are being lost",
-                "Where the queue overflows, raise queue.max_total_bytes or have the remote take more"),
+                "Check drop_by_reason; for overflow, raise queue.max_total_bytes or increase throughput to the remote"),
         NOT_TAKEN(
                 BridgeStatus.PARTIAL,
                 BridgeSnapshot::lastDeadLetter,
-                "The remote does not take some messages, which are kept as dead letters",
-                "Have the remote allow them, then send them again; or delete them"),
+                "Some messages could not be delivered and are kept as dead letters",
+                "Fix the cause and resend the dead letters, or delete them"),
         UNSTABLE(BridgeStatus.PARTIAL, StatusRules::remoteProblem, "The connection to the remote is unstable", null),
-REFUSING( BridgeStatus.PARTIAL,
+        REFUSING(
+                BridgeStatus.PARTIAL,
                 StatusRules::remoteProblem,
-                "The remote refuses some messages, which are tried again",
-                "Have the remote allow this login to publish to the topic; the others go on meanwhile"),
+                "The remote refuses some messages, which are being retried",
+                "Check the remote's ACL rules and quota for this topic; other topics are not affected"),
         CLUSTER_PARTIAL(BridgeStatus.PARTIAL, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES);
 
-        private static final String ASK_INSTANCES = "See whether all instances run and reach one another";
+        private static final String ASK_INSTANCES = "Check that all instances are running and can reach each other";
 
         private final BridgeStatus status;
         /** Finds what explains it, for which any problem stands in; null where nothing does. */

@@ -1,6 +1,7 @@
 package dev.mqttdq.config;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.message.TopicHash;
@@ -45,10 +46,12 @@ public record Route(
      */
     public static List<Route> of(Configuration configuration, String topic, String broker) {
         if (configuration.broker(broker) == null) {
-            throw new IllegalArgumentException("There is no broker '" + broker + "': local, or the name of a remote");
+            throw new IllegalArgumentException(
+                    "Unknown broker '" + Printable.of(broker) + "': use local or the name of a remote");
         }
         if (topic.isEmpty() || topic.indexOf('+') >= 0 || topic.indexOf('#') >= 0 || topic.indexOf('\0') >= 0) {
-            throw new IllegalArgumentException("A topic is not empty and has no wildcards");
+            throw new IllegalArgumentException(
+                    "Invalid topic '" + Printable.of(topic) + "': it must not be empty or contain + or #");
         }
         return configuration.bridges().values().stream()
                 .filter(bridge -> bridge.source().name().equals(broker))

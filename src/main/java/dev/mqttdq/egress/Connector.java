@@ -69,8 +69,14 @@ final class Connector implements SessionListener<PublishingConnection> {
      *
      * @param lastAccepted when the most recent acknowledged message was sent
      */
-    record Shared(SessionRuntime runtime, MessageChannel outbound, SendingContext sending, ConnectionLog connections,
-            RepeatedWarning drops, RepeatedWarning refusals, AtomicLong lastAccepted) {}
+    record Shared(
+            SessionRuntime runtime,
+            MessageChannel outbound,
+            SendingContext sending,
+            ConnectionLog connections,
+            RepeatedWarning drops,
+            RepeatedWarning refusals,
+            AtomicLong lastAccepted) {}
 
     private final Shared shared;
     private final int index;
@@ -101,14 +107,16 @@ final class Connector implements SessionListener<PublishingConnection> {
     private volatile long lastProgress;
     private volatile ConnectorSnapshot snapshot;
 
-    Connector(Shared shared, int index, BridgeSettings settings, RateLimit bridgeRate, List<PartitionQueue> partitions) {
+    Connector(
+            Shared shared, int index, BridgeSettings settings, RateLimit bridgeRate, List<PartitionQueue> partitions) {
         this.shared = shared;
         this.index = index;
         this.settings = settings;
         this.bridgeRate = bridgeRate;
         clientId = ClientIds.of(settings, shared.sending().node(), index);
         Lane lane = shared.runtime().network().lane();
-        loop = lane.loopOfBridge(settings.name(), "connector-" + index, shared.runtime().loop()::nanoTime);
+        loop = lane.loopOfBridge(
+                settings.name(), "connector-" + index, shared.runtime().loop()::nanoTime);
         Profile.Limits profile = settings.remote().limits();
         connectionRate = new RateLimit(profile == null ? 0 : profile.rate());
         window = new InflightWindow(settings.maxInflight());
@@ -118,7 +126,8 @@ final class Connector implements SessionListener<PublishingConnection> {
         outcomes = new DeliveryOutcomes(settings.name(), shared, poison::removed);
         pumpTask = new CoalescedTask(loop, this::pump);
         feeds = feeds(partitions);
-        session = SupervisedSession.publishing(shared.connections(), loop, lane, this::sessionSettings, new BackOff(), this);
+        session = SupervisedSession.publishing(
+                shared.connections(), loop, lane, this::sessionSettings, new BackOff(), this);
         lastProgress = now();
         lastAccepted = lastProgress;
         throttledUntil = lastProgress;
@@ -132,7 +141,9 @@ final class Connector implements SessionListener<PublishingConnection> {
 
     private List<PartitionFeed> feeds(List<PartitionQueue> partitions) {
         HeapShare share = shared.runtime().network().held();
-        return partitions.stream().map(queue -> new PartitionFeed(queue, loop, this::pump, share, () -> settings)).toList();
+        return partitions.stream()
+                .map(queue -> new PartitionFeed(queue, loop, this::pump, share, () -> settings))
+                .toList();
     }
 
     void feedFrom(List<PartitionQueue> partitions) {
@@ -211,16 +222,26 @@ final class Connector implements SessionListener<PublishingConnection> {
         feeds.forEach(PartitionFeed::close);
     }
 
-    EventLoop loop() { return loop; }
+    EventLoop loop() {
+        return loop;
+    }
 
-    DeliveryOutcomes outcomes() { return outcomes; }
+    DeliveryOutcomes outcomes() {
+        return outcomes;
+    }
 
-    RetryPolicy retryPolicy() { return new RetryPolicy(settings.maxPublishRetries()); }
+    RetryPolicy retryPolicy() {
+        return new RetryPolicy(settings.maxPublishRetries());
+    }
 
-    ConnectorSnapshot snapshot() { return snapshot; }
+    ConnectorSnapshot snapshot() {
+        return snapshot;
+    }
 
     /** When a message was last delivered, or none was waiting for the remote; up to a second old. */
-    long lastProgressNanos() { return lastProgress; }
+    long lastProgressNanos() {
+        return lastProgress;
+    }
 
     @Override
     public void connected(PublishingConnection connection, Connack connack) {
@@ -251,11 +272,14 @@ final class Connector implements SessionListener<PublishingConnection> {
             poison.reset(now());
         } else {
             connection = null;
-            outcomes.countRetries(reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, window.size());
+            outcomes.countRetries(
+                    reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, window.size());
             failInflight(reason);
             String diagnosis = diagnosis();
             if (diagnosis != null) {
-                shared.refusals().warn(suppressed -> log.warn("{}: {}{}", settings.name(), diagnosis, RepeatedWarning.suppressed(suppressed)));
+                shared.refusals()
+                        .warn(suppressed -> log.warn(
+                                "{}: {}{}", settings.name(), diagnosis, RepeatedWarning.suppressed(suppressed)));
             }
         }
         state = isConnectedState() ? State.CONNECTING : state;
@@ -263,9 +287,14 @@ final class Connector implements SessionListener<PublishingConnection> {
     }
 
     private void failInflight(RemoteException reason) {
-        List<Delivery> inflight = feeds.stream().flatMap(feed -> feed.inflight().values().stream()).toList();
+        List<Delivery> inflight = feeds.stream()
+                .flatMap(feed -> feed.inflight().values().stream())
+                .toList();
         if (reason.isTimeout()) {
-            inflight.stream().mapToInt(delivery -> delivery.publish().payload().length).max().ifPresent(ackTimeout::timedOut);
+            inflight.stream()
+                    .mapToInt(delivery -> delivery.publish().payload().length)
+                    .max()
+                    .ifPresent(ackTimeout::timedOut);
         }
         PublishFailure failure = new PublishFailure(attribute(reason, inflight), reason);
         inflight.forEach(delivery -> delivery.complete(failure));
@@ -278,12 +307,14 @@ final class Connector implements SessionListener<PublishingConnection> {
             poison.reset(now());
         } else if (inflight.size() == 1 && !reason.isOfOthers()) {
             Delivery alone = inflight.get(0);
-            PublishFailure.Kind kind = poison.failedAlone(alone.stored(), alone.publish(), reason.isHangUp(), alone.sentAtNanos(), now());
+            PublishFailure.Kind kind =
+                    poison.failedAlone(alone.stored(), alone.publish(), reason.isHangUp(), alone.sentAtNanos(), now());
             session.reconnectAfter(poison.reconnectDelay());
             return kind;
         } else {
             poison.connectionLost(inflight.isEmpty(), now());
-            if (state != State.PROVEN || inflight.stream().anyMatch(delivery -> delivery.past().cut())) {
+            if (state != State.PROVEN
+                    || inflight.stream().anyMatch(delivery -> delivery.past().cut())) {
                 feeds.forEach(PartitionFeed::suspectInflight);
             }
         }
@@ -309,22 +340,28 @@ final class Connector implements SessionListener<PublishingConnection> {
         pumpTask.runSoon();
     }
 
-    private boolean isConnectedState() { return state == State.UNPROVEN || state == State.PROVEN; }
+    private boolean isConnectedState() {
+        return state == State.UNPROVEN || state == State.PROVEN;
+    }
 
     private boolean hasSuspects() {
         for (PartitionFeed feed : feeds) {
-            if (feed.hasSuspects()) { return true; }
+            if (feed.hasSuspects()) {
+                return true;
+            }
         }
         return false;
     }
 
     private void pump() {
         feeds.forEach(PartitionFeed::recordPublished);
-        long accepted = shared.lastAccepted().accumulateAndGet(lastAccepted, (one, other) -> one - other > 0 ? one : other);
+        long accepted =
+                shared.lastAccepted().accumulateAndGet(lastAccepted, (one, other) -> one - other > 0 ? one : other);
         PublishingConnection current = connection;
         if (current != null && isConnectedState() && !paused) {
             if (poison.isSearching()) {
-                if (window.size() == 0 && poison.advance(feeds.stream().allMatch(PartitionFeed::isExhausted), accepted, now())) {
+                if (window.size() == 0
+                        && poison.advance(feeds.stream().allMatch(PartitionFeed::isExhausted), accepted, now())) {
                     feeds.forEach(PartitionFeed::rewind);
                 }
                 pumpTask.runWithin(SEARCH_CHECK);
@@ -373,14 +410,19 @@ final class Connector implements SessionListener<PublishingConnection> {
         if (stored == null) {
             return false;
         }
-        Outgoing outgoing = Outgoing.of(stored.message(), settings, limits, shared.runtime().wallClock().millis());
+        Outgoing outgoing = Outgoing.of(
+                stored.message(), settings, limits, shared.runtime().wallClock().millis());
         if (outgoing instanceof Outgoing.Impossible impossible) {
             outcomes.drop(feed, stored, impossible.reason(), 0, impossible.detail());
         } else if (outgoing instanceof Outgoing.Send send) {
             if (send.lowered() && downgradeLoggedFor != connections) {
                 downgradeLoggedFor = connections;
-                log.warn("{}: the remote's limits require a lower QoS or no retain flag; publishing to {} with QoS {} and retain={}",
-                        settings.name(), Printable.of(send.publish().topic()), send.publish().qos().value(), send.publish().retain());
+                log.warn(
+                        "{}: the remote's limits require a lower QoS or no retain flag; publishing to {} with QoS {} and retain={}",
+                        settings.name(),
+                        Printable.of(send.publish().topic()),
+                        send.publish().qos().value(),
+                        send.publish().retain());
             }
             Delivery delivery = new Delivery(this, feed, stored, send.publish(), feed.past(stored), now());
             window.add(send.publish());
@@ -396,11 +438,16 @@ final class Connector implements SessionListener<PublishingConnection> {
         }
         loop.schedule(SCAN, this::scan);
         feeds.forEach(PartitionFeed::acquitIfEmpty);
-        Delivery oldest = feeds.stream().flatMap(feed -> feed.inflight().values().stream().limit(1))
-                .min((one, other) -> Long.signum(one.sentAtNanos() - other.sentAtNanos())).orElse(null);
+        Delivery oldest = feeds.stream()
+                .flatMap(feed -> feed.inflight().values().stream().limit(1))
+                .min((one, other) -> Long.signum(one.sentAtNanos() - other.sentAtNanos()))
+                .orElse(null);
         if (ackTimeout.isOverdue(oldest, connection != null && connection.isTransferring(), now()) && oldest != null) {
-            session.renew(new RemoteException(Reason.TIMEOUT, "timeout: no acknowledgement from the remote of a message for "
-                    + Printable.of(oldest.publish().topic()) + " within " + settings.ackTimeout().toSeconds() + " s"));
+            session.renew(new RemoteException(
+                    Reason.TIMEOUT,
+                    "timeout: no acknowledgement from the remote of a message for "
+                            + Printable.of(oldest.publish().topic()) + " within "
+                            + settings.ackTimeout().toSeconds() + " s"));
         }
         // Waiting for an operator or for a rate limit that other connectors use up is not a stall.
         boolean heldBack = paused || (now() - throttledUntil < 0 && problem() == null);
@@ -429,9 +476,12 @@ final class Connector implements SessionListener<PublishingConnection> {
         for (PartitionFeed feed : feeds) {
             backlog += feed.backlog();
         }
-        ConnectorSnapshot.Status status = connection == null ? ConnectorSnapshot.Status.DISCONNECTED : ConnectorSnapshot.Status.CONNECTED;
+        ConnectorSnapshot.Status status =
+                connection == null ? ConnectorSnapshot.Status.DISCONNECTED : ConnectorSnapshot.Status.CONNECTED;
         return new ConnectorSnapshot(index, status, backlog, window.size(), Math.max(0, connections - 1), problem());
     }
 
-    private long now() { return loop.nanoTime(); }
+    private long now() {
+        return loop.nanoTime();
+    }
 }

@@ -32,7 +32,6 @@ public final class ConnectorPool {
     private final BridgeSettings settings;
     private final SessionRuntime runtime;
     private final List<Connector> connectors;
-    
 
     /**
      * @param partitions by index
@@ -53,12 +52,12 @@ public final class ConnectorPool {
                 sending,
                 new ConnectionLog(settings.name(), nanoTime),
                 new RepeatedWarning(nanoTime),
-                new RepeatedWarning(nanoTime), new AtomicLong(nanoTime.getAsLong()));
+                new RepeatedWarning(nanoTime),
+                new AtomicLong(nanoTime.getAsLong()));
         RateLimit rateLimit = new RateLimit(settings.maxPublishRate());
         int size = settings.poolSize();
         connectors = IntStream.range(0, size)
-                .mapToObj(index ->
-                        new Connector(shared, index, settings, rateLimit, every(size, index, partitions)))
+                .mapToObj(index -> new Connector(shared, index, settings, rateLimit, every(size, index, partitions)))
                 .toList();
     }
 
@@ -80,18 +79,23 @@ public final class ConnectorPool {
                     settings.remote().address());
         }
         if (settings.remote().connections() == 0) {
-            CredentialRotation rotation = new CredentialRotation(connectors.stream().map(this::reconnector).toList());
-RenewedFiles.watch(settings.remote(), runtime, () -> {
-log.info("{}: credentials or certificates changed; reconnecting one connection at a time", settings.name());
-rotation.start();
-});
+            CredentialRotation rotation = new CredentialRotation(
+                    connectors.stream().map(this::reconnector).toList());
+            RenewedFiles.watch(settings.remote(), runtime, () -> {
+                log.info(
+                        "{}: credentials or certificates changed; reconnecting one connection at a time",
+                        settings.name());
+                rotation.start();
+            });
         }
         onEach(Connector::start);
     }
 
     private Consumer<Runnable> reconnector(Connector connector) {
-return done -> connector.loop().execute(() -> connector.rotateCredentials(() -> runtime.loop().execute(done)));
-}
+        return done -> connector
+                .loop()
+                .execute(() -> connector.rotateCredentials(() -> runtime.loop().execute(done)));
+    }
 
     /** Publishes other partitions from now on; the present ones must be empty. */
     public void feedFrom(List<PartitionQueue> partitions) {
@@ -113,14 +117,13 @@ return done -> connector.loop().execute(() -> connector.rotateCredentials(() -> 
         onEach(connector -> connector.reconfigure(settings, rateLimit));
     }
 
-    
-
     /** Sends no more, waits so long for what is in flight, then disconnects. */
     public void stop(Duration grace) throws InterruptedException {
         CountDownLatch idle = new CountDownLatch(connectors.size());
         onEach(connector -> connector.quiesce(idle::countDown));
         if (!idle.await(grace.toNanos(), TimeUnit.NANOSECONDS)) {
-            log.info("{}: stopping with unacknowledged messages; they are resent after the next start", settings.name());
+            log.info(
+                    "{}: stopping with unacknowledged messages; they are resent after the next start", settings.name());
         }
         for (Connector connector : connectors) {
             connector.loop().executeAndWait(connector::stop, grace);

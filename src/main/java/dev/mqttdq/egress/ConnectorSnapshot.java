@@ -13,8 +13,8 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param status partial: differs between nodes; missing: never initialised; unknown: no node answered
  * @param backlog Messages in connectors, not yet sent
  * @param inflight Messages sent, not yet acknowledged
- * @param reconnects Connections made after the first
- * @param problem Why it is not connected, or which message the remote refuses; null for neither
+ * @param reconnects Reconnects to the remote
+ * @param problem Why it is disconnected or cannot deliver; null if it works
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.ALWAYS)

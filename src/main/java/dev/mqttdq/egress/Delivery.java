@@ -28,21 +28,44 @@ final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteExcepti
     /** Null once the attempt is complete. */
     private @Nullable BiConsumer<PublishAttempt, @Nullable PublishFailure> observer;
 
-    Delivery(Connector connector, PartitionFeed feed, StoredMessage stored, OutboundPublish publish, AttemptHistory.Past past, long sentAtNanos) {
-        this.connector = connector; this.feed = feed; this.stored = stored; this.publish = publish; this.past = past; this.sentAtNanos = sentAtNanos;
+    Delivery(
+            Connector connector,
+            PartitionFeed feed,
+            StoredMessage stored,
+            OutboundPublish publish,
+            AttemptHistory.Past past,
+            long sentAtNanos) {
+        this.connector = connector;
+        this.feed = feed;
+        this.stored = stored;
+        this.publish = publish;
+        this.past = past;
+        this.sentAtNanos = sentAtNanos;
     }
 
-    PartitionFeed feed() { return feed; }
+    PartitionFeed feed() {
+        return feed;
+    }
 
-    StoredMessage stored() { return stored; }
+    StoredMessage stored() {
+        return stored;
+    }
 
-    OutboundPublish publish() { return publish; }
+    OutboundPublish publish() {
+        return publish;
+    }
 
-    AttemptHistory.Past past() { return past; }
+    AttemptHistory.Past past() {
+        return past;
+    }
 
-    long sentAtNanos() { return sentAtNanos; }
+    long sentAtNanos() {
+        return sentAtNanos;
+    }
 
-    boolean needsAcknowledgement() { return publish.qos() != Qos.AT_MOST_ONCE; }
+    boolean needsAcknowledgement() {
+        return publish.qos() != Qos.AT_MOST_ONCE;
+    }
 
     /** The connection's result callback. */
     @Override
@@ -56,7 +79,9 @@ final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteExcepti
     }
 
     @Override
-    public void onResult(BiConsumer<PublishAttempt, @Nullable PublishFailure> observer) { this.observer = observer; }
+    public void onResult(BiConsumer<PublishAttempt, @Nullable PublishFailure> observer) {
+        this.observer = observer;
+    }
 
     @Override
     public void complete(@Nullable PublishFailure failure) {
@@ -69,19 +94,29 @@ final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteExcepti
     }
 
     @Override
-    public int number() { return past.attempts() + 1; }
+    public int number() {
+        return past.attempts() + 1;
+    }
 
     @Override
-    public RetryPolicy policy() { return connector.retryPolicy(); }
+    public RetryPolicy policy() {
+        return connector.retryPolicy();
+    }
 
     @Override
-    public void settle() { connector.outcomes().published(this); }
+    public void settle() {
+        connector.outcomes().published(this);
+    }
 
     @Override
-    public void retryAfter(Duration delay, RemoteException cause) { connector.outcomes().retry(this, delay, cause); }
+    public void retryAfter(Duration delay, RemoteException cause) {
+        connector.outcomes().retry(this, delay, cause);
+    }
 
     @Override
-    public void requeue(boolean countsAsAttempt) { feed.recordFailure(stored, past.cut(countsAsAttempt)); }
+    public void requeue(boolean countsAsAttempt) {
+        feed.recordFailure(stored, past.cut(countsAsAttempt));
+    }
 
     @Override
     public void deadLetter(DropReason reason, RemoteException cause) {

@@ -31,13 +31,22 @@ final class DeliveryOutcomes {
     }
 
     /** Describes a message that the remote keeps rejecting; null if there is none. */
-    @Nullable String rejection() { return rejection; }
+    @Nullable
+    String rejection() {
+        return rejection;
+    }
 
-    void clearRejection() { rejection = null; }
+    void clearRejection() {
+        rejection = null;
+    }
 
     void published(Delivery delivery) {
         delivery.feed().settle(delivery.stored(), Settlement.PUBLISHED);
-        shared.sending().publishLatency().accept(delivery.stored().message(), Duration.ofNanos(shared.runtime().loop().nanoTime() - delivery.sentAtNanos()));
+        shared.sending()
+                .publishLatency()
+                .accept(
+                        delivery.stored().message(),
+                        Duration.ofNanos(shared.runtime().loop().nanoTime() - delivery.sentAtNanos()));
         if (delivery.number() > 1) {
             rejection = null;
         }
@@ -47,7 +56,13 @@ final class DeliveryOutcomes {
         countRetries(cause.reason(), 1);
         String event = "a message for " + Printable.of(delivery.publish().topic()) + " was " + cause.getMessage();
         int attempt = delivery.number();
-        shared.refusals().warn(suppressed -> log.warn("{}: {} (attempt {}); retrying{}", bridge, event, attempt, RepeatedWarning.suppressed(suppressed)));
+        shared.refusals()
+                .warn(suppressed -> log.warn(
+                        "{}: {} (attempt {}); retrying{}",
+                        bridge,
+                        event,
+                        attempt,
+                        RepeatedWarning.suppressed(suppressed)));
         // A single rejection may be a brief overload.
         if (attempt > 1) {
             rejection = event;
@@ -71,10 +86,27 @@ final class DeliveryOutcomes {
         if (reason == DropReason.EXPIRED || reason == DropReason.TOO_OLD) {
             feed.settle(stored, Settlement.dropped(reason));
         } else {
-            DeadLetter letter = new DeadLetter(message, reason, attempts, detail, shared.runtime().wallClock().millis());
-            feed.setAside(stored, Settlement.dropped(reason), written -> shared.sending().deadLetters().keep(letter, written));
+            DeadLetter letter = new DeadLetter(
+                    message,
+                    reason,
+                    attempts,
+                    detail,
+                    shared.runtime().wallClock().millis());
+            feed.setAside(
+                    stored,
+                    Settlement.dropped(reason),
+                    written -> shared.sending().deadLetters().keep(letter, written));
         }
-        shared.drops().warn(suppressed -> log.warn("mqtt_dq_publish_dropped: bridge={} topic={} bytes={} qos={} retain={} reason={}: {}{}",
-                bridge, Printable.of(message.topic()), message.payload().length, message.qos().value(), message.retain(), reason.label(), detail, RepeatedWarning.suppressed(suppressed)));
+        shared.drops()
+                .warn(suppressed -> log.warn(
+                        "mqtt_dq_publish_dropped: bridge={} topic={} bytes={} qos={} retain={} reason={}: {}{}",
+                        bridge,
+                        Printable.of(message.topic()),
+                        message.payload().length,
+                        message.qos().value(),
+                        message.retain(),
+                        reason.label(),
+                        detail,
+                        RepeatedWarning.suppressed(suppressed)));
     }
 }

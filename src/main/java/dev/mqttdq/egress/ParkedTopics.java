@@ -53,24 +53,48 @@ final class ParkedTopics {
     private int generation;
 
     /** @param inflight a live view of the offsets in flight */
-    ParkedTopics(PartitionQueue queue, EventLoop loop, Runnable wakeUp, Supplier<BridgeSettings> settings, ReadAheadMemory memory, AttemptHistory attempts, Set<Long> inflight) {
-        this.queue = queue; this.loop = loop; this.wakeUp = wakeUp; this.settings = settings; this.memory = memory; this.attempts = attempts; this.inflight = inflight;
+    ParkedTopics(
+            PartitionQueue queue,
+            EventLoop loop,
+            Runnable wakeUp,
+            Supplier<BridgeSettings> settings,
+            ReadAheadMemory memory,
+            AttemptHistory attempts,
+            Set<Long> inflight) {
+        this.queue = queue;
+        this.loop = loop;
+        this.wakeUp = wakeUp;
+        this.settings = settings;
+        this.memory = memory;
+        this.attempts = attempts;
+        this.inflight = inflight;
     }
 
     /** The messages held as offsets. */
-    int waiting() { return parkedCount; }
+    int waiting() {
+        return parkedCount;
+    }
 
-    int size() { return parkedCount + fetched; }
+    int size() {
+        return parkedCount + fetched;
+    }
 
-    boolean hasReady() { return !ready.isEmpty(); }
+    boolean hasReady() {
+        return !ready.isEmpty();
+    }
 
     /** Whether any message waits for the remote rather than for its topic interval. */
-    boolean isBehind() { return fetched > 0 || !parked.values().stream().allMatch(Parked::isEarly); }
+    boolean isBehind() {
+        return fetched > 0 || !parked.values().stream().allMatch(Parked::isEarly);
+    }
 
-    void intervalChanged() { List.copyOf(parked.values()).forEach(Parked::reconsider); }
+    void intervalChanged() {
+        List.copyOf(parked.values()).forEach(Parked::reconsider);
+    }
 
     /** The next message of a resumed topic, or null. */
-    @Nullable StoredMessage poll() {
+    @Nullable
+    StoredMessage poll() {
         StoredMessage resumed = ready.poll();
         fetched -= resumed == null ? 0 : 1;
         return resumed;
@@ -98,11 +122,17 @@ final class ParkedTopics {
         parked.computeIfAbsent(message.message().topic(), Parked::new).refused(message.offset(), weight, delay);
     }
 
-    void startInterval(String topic, long nowNanos) { intervals.sent(topic, settings.get().topicInterval(), nowNanos); }
+    void startInterval(String topic, long nowNanos) {
+        intervals.sent(topic, settings.get().topicInterval(), nowNanos);
+    }
 
-    void cancelInterval(String topic) { intervals.notTaken(topic); }
+    void cancelInterval(String topic) {
+        intervals.notTaken(topic);
+    }
 
-    private long untilInterval(String topic) { return intervals.wait(topic, settings.get().topicInterval(), loop.nanoTime()); }
+    private long untilInterval(String topic) {
+        return intervals.wait(topic, settings.get().topicInterval(), loop.nanoTime());
+    }
 
     /** A message no longer blocks its topic. */
     void settled(StoredMessage message) {

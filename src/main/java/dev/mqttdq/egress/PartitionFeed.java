@@ -54,7 +54,8 @@ final class PartitionFeed {
     private int generation;
 
     /** @param wakeUp runs on the loop when there is something new to send */
-    PartitionFeed(PartitionQueue queue, EventLoop loop, Runnable wakeUp, HeapShare share, Supplier<BridgeSettings> settings) {
+    PartitionFeed(
+            PartitionQueue queue, EventLoop loop, Runnable wakeUp, HeapShare share, Supplier<BridgeSettings> settings) {
         this.queue = queue;
         this.loop = loop;
         this.wakeUp = wakeUp;
@@ -63,10 +64,14 @@ final class PartitionFeed {
     }
 
     /** Messages read but not sent. */
-    int backlog() { return readAhead.size() + parked.size() + skipped; }
+    int backlog() {
+        return readAhead.size() + parked.size() + skipped;
+    }
 
     /** Whether any message waits for the remote rather than for its topic interval. */
-    boolean isBehind() { return hasNext() || skipped > 0 || parked.isBehind() || queue.snapshot().buffered() > 0; }
+    boolean isBehind() {
+        return hasNext() || skipped > 0 || parked.isBehind() || queue.snapshot().buffered() > 0;
+    }
 
     /** Whether every message within reach is parked or skipped. */
     boolean isExhausted() {
@@ -76,12 +81,18 @@ final class PartitionFeed {
     }
 
     /** Applies a changed {@code topic_interval_ms}. */
-    void reconsider() { parked.intervalChanged(); }
+    void reconsider() {
+        parked.intervalChanged();
+    }
 
-    boolean hasNext() { return parked.hasReady() || !readAhead.isEmpty(); }
+    boolean hasNext() {
+        return parked.hasReady() || !readAhead.isEmpty();
+    }
 
     /** By offset, in the order of sending. */
-    Map<Long, Delivery> inflight() { return inflight; }
+    Map<Long, Delivery> inflight() {
+        return inflight;
+    }
 
     /** Reads ahead if less than a batch is ready and memory allows. */
     void replenish(int batch) {
@@ -111,10 +122,13 @@ final class PartitionFeed {
         wakeUp.run();
     }
 
-    private static int weight(StoredMessage message) { return message.message().weight(); }
+    private static int weight(StoredMessage message) {
+        return message.message().weight();
+    }
 
     /** The next message that may be sent, or null. The caller must send, skip or settle it. */
-    @Nullable StoredMessage next() {
+    @Nullable
+    StoredMessage next() {
         StoredMessage message = parked.poll();
         if (message == null) {
             while ((message = readAhead.poll()) != null && parked.parkIfBlocked(message)) {
@@ -131,12 +145,18 @@ final class PartitionFeed {
         attempts.acquit(message.offset());
     }
 
-    AttemptHistory.Past past(StoredMessage message) { return attempts.of(message.offset()); }
+    AttemptHistory.Past past(StoredMessage message) {
+        return attempts.of(message.offset());
+    }
 
     /** Has the messages now in flight sent one at a time on the next connection. */
-    void suspectInflight() { inflight.keySet().forEach(attempts::suspect); }
+    void suspectInflight() {
+        inflight.keySet().forEach(attempts::suspect);
+    }
 
-    boolean hasSuspects() { return attempts.hasSuspects(); }
+    boolean hasSuspects() {
+        return attempts.hasSuspects();
+    }
 
     /** Forgets suspects that the store has dropped in the meantime. */
     void acquitIfEmpty() {

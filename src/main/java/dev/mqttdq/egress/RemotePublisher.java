@@ -19,7 +19,8 @@ public final class RemotePublisher extends AbstractReplyProducingMessageHandler 
      *
      * @param alone whether it is a single one, to find out whether that is why connections ended
      */
-    record Deliveries(PublishingConnection connection, boolean alone, List<Delivery> attempts) implements PublishAttempt.Batch {}
+    record Deliveries(PublishingConnection connection, boolean alone, List<Delivery> attempts)
+            implements PublishAttempt.Batch {}
 
     @Override
     protected @Nullable Object handleRequestMessage(Message<?> message) {

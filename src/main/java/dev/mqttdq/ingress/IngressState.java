@@ -41,8 +41,8 @@ public record IngressState(
             return connected ? problem : "local broker not connected: " + problem;
         }
         return connected
-                ? "the local broker still holds messages, or has not shown yet that it holds none"
-                : "the session at the local broker is not ended yet";
+                ? "the local broker still holds messages, or has not yet confirmed that the session is empty"
+                : "the session at the local broker has not been ended yet";
     }
 
     /** Whether this instance wants messages. */

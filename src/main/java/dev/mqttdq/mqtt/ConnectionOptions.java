@@ -21,5 +21,7 @@ public record ConnectionOptions(boolean versionFallback, int minBytesPerSecond, 
         return new ConnectionOptions(versionFallback, rate, announcesPacketLimit);
     }
 
-public ConnectionOptions announcingPacketLimit() { return new ConnectionOptions(versionFallback, minBytesPerSecond, true); }
+    public ConnectionOptions announcingPacketLimit() {
+        return new ConnectionOptions(versionFallback, minBytesPerSecond, true);
+    }
 }

@@ -82,28 +82,25 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
     public static List<Step> run(
             Network network, SessionSettings settings, @Nullable String topic, byte[] payload, LongSupplier nanoTime) {
         ConnectionTrial trial = new ConnectionTrial(network, settings, nanoTime);
-        boolean connected = trial.step(
-                        "name",
-                        "Correct server or the certificate files, or have this machine's DNS know the name",
-                        trial::find)
+        boolean connected = trial.step("name", "Check server, DNS resolution and the certificate files", trial::find)
                 && trial.step(
                         "tcp",
-                        "See whether the broker listens on this port, and whether a firewall is in between",
+                        "Check that the broker listens on this port and that no firewall blocks it",
                         trial::reach)
                 && (!trial.broker.ssl().enable()
                         || trial.proxy != null
                         || trial.step(
                                 "tls",
-                                "See whether this port speaks TLS, and whether ssl.* fits the broker's certificate",
+                                "Check that this port uses TLS and that ssl.* matches the broker's certificate",
                                 trial::secure))
                 && trial.step(
                         "mqtt",
-                        "Correct username and password, or have the broker allow them and this client id",
+                        "Check username and password, and that the broker allows this client ID",
                         trial::connect);
         if (connected && topic != null) {
             trial.step(
                     "publish",
-                    "Have the broker allow this login to publish to the topic",
+                    "Allow this account to publish to the topic in the broker's ACL rules",
                     () -> trial.publish(topic, payload));
         }
         if (trial.connection != null) {
@@ -123,7 +120,7 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
             Thread.currentThread().interrupt();
             detail = "interrupted";
         } catch (TimeoutException e) {
-            detail = "no answer within " + limitMillis / 1_000 + " s";
+            detail = "timeout: no response within " + limitMillis / 1_000 + " s";
         } catch (Exception e) {
             detail = Causes.deepest(e);
         }
@@ -214,12 +211,12 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
         connection = network.lane().publisher(settings, this);
         connection.connect();
         Connack connack = accepted.get(limitMillis, TimeUnit.MILLISECONDS);
-        return "accepted; takes %d messages at once, QoS up to %d, packets up to %,d bytes, %s retained messages"
+        return "accepted; up to %d messages in flight, QoS up to %d, packets up to %,d bytes, retained messages %s"
                 .formatted(
                         connack.receiveMaximum(),
                         connack.maximumQos().value(),
                         connack.maximumPacketSize(),
-                        connack.retainAvailable() ? "also" : "no");
+                        connack.retainAvailable() ? "supported" : "not supported");
     }
 
     @Override
@@ -244,9 +241,9 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
             }
         });
         published.get(limitMillis, TimeUnit.MILLISECONDS);
-        return broker.called() + " has taken it as " + topic
+        return broker.called() + " accepted the message on " + topic
                 + (settings.version() == ProtocolVersion.V5
                         ? ""
-                        : ", or dropped it without a word: before MQTT 5 a broker cannot refuse a message");
+                        : ", or dropped it silently: only MQTT 5 can report a rejected message");
     }
 }

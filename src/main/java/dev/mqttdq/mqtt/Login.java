@@ -23,7 +23,7 @@ public record Login(String username, Secret password) {
     private static String read(Path file) throws IOException {
         String text = SecretFiles.text(file);
         if (text.getBytes(StandardCharsets.UTF_8).length > TopicFilter.MAX_BYTES) {
-            throw new IOException(file + " is longer than MQTT can carry");
+            throw new IOException(file + " exceeds the MQTT limit of 65,535 bytes");
         }
         return text;
     }

@@ -43,8 +43,10 @@ public final class Packets {
             properties.add(new IntegerProperty(MqttProperties.RECEIVE_MAXIMUM, settings.receiveMaximum()));
             // No Maximum Packet Size: the broker would have to discard larger messages silently (MQTT-3.1.2-25).
         }
-        if (settings.options().announcesPacketLimit()) { properties.add(new IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, (int) settings.maxPacketSize())); }
-MqttMessageBuilders.ConnectBuilder connect = MqttMessageBuilders.connect()
+        if (settings.options().announcesPacketLimit()) {
+            properties.add(new IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, (int) settings.maxPacketSize()));
+        }
+        MqttMessageBuilders.ConnectBuilder connect = MqttMessageBuilders.connect()
                 .protocolVersion(version(version))
                 .clientId(settings.clientId())
                 .cleanSession(settings.sessionExpiry().isZero())

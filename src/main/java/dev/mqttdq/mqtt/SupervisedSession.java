@@ -56,7 +56,7 @@ public final class SupervisedSession {
     private @Nullable Attempt<?> attempt;
     private @Nullable Future<?> timer;
     private long connectedSince;
-private int unprovenConnections;
+    private int unprovenConnections;
 
     private record Role<C extends MqttConnection>(
             BiFunction<SessionSettings, SessionListener<C>, C> factory, SessionListener<C> listener) {}
@@ -152,7 +152,7 @@ private int unprovenConnections;
     public void proved() {
         loop.assertOnLoop();
         backOff.reset();
-unprovenConnections = 0;
+        unprovenConnections = 0;
     }
 
     private void connect() {
@@ -191,15 +191,15 @@ unprovenConnections = 0;
         boolean wasConnected = state == State.CONNECTED;
         if (wasConnected && loop.nanoTime() - connectedSince >= PROVEN_AFTER.toNanos()) {
             backOff.reset();
-unprovenConnections = 0;
+            unprovenConnections = 0;
         }
         cancelTimer();
         attempt = null;
         which.connection.abort();
         state = State.WAITING;
         Duration afterFailure = backOff.next();
-// The broker is reachable again, so the failed attempts of a past outage no longer count.
-Duration delay = wasConnected ? backOff.after(++unprovenConnections) : afterFailure;
+        // The broker is reachable again, so the failed attempts of a past outage no longer count.
+        Duration delay = wasConnected ? backOff.after(++unprovenConnections) : afterFailure;
         log.debug("{}: {}; next attempt in {} ms", which.settings.clientId(), reason.getMessage(), delay.toMillis());
         changes.disconnected(this, which.settings.broker().broker(), reason);
         timer = loop.schedule(delay, this::connect);

@@ -102,7 +102,8 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
                 false,
                 null,
                 entrance.certificates());
-        SessionSettings settings = SessionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry()).with(ConnectionOptions.DEFAULT.announcingPacketLimit());
+        SessionSettings settings = SessionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry())
+                .with(ConnectionOptions.DEFAULT.announcingPacketLimit());
         session = SupervisedSession.subscribing(
                 changes,
                 loop,
@@ -164,8 +165,11 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
     public void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
         long now = InstantSource.system().millis();
         // A skipped message has no payload and must not be consumed.
-publishes.stream().filter(publish -> publish.skipped() != null).forEach(publish -> connection.refuse(publish.packetId()));
-List<Waiting> arrived = publishes.stream().filter(publish -> publish.skipped() == null)
+        publishes.stream()
+                .filter(publish -> publish.skipped() != null)
+                .forEach(publish -> connection.refuse(publish.packetId()));
+        List<Waiting> arrived = publishes.stream()
+                .filter(publish -> publish.skipped() == null)
                 .map(publish -> new Waiting(connection, publish.packetId(), publish.message(now)))
                 .toList();
         held.take(arrived.stream().mapToLong(one -> one.message().weight()).sum());

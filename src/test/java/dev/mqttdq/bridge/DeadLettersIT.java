@@ -38,17 +38,23 @@ class DeadLettersIT {
                     """.formatted(local.address(), remote.address()));
             try (ServiceProcess service = builder.start().awaitReady()) {
                 service.status().awaitOk("b");
-                Publisher.publishAll(local, 1, 1, "d/0", "d/1", "d/2");
+                Publisher.publishAll(local, 1, 1, "d/0");
+                // These are the evidence that the remote accepts other messages.
+                await().atMost(PATIENCE).until(() -> {
+                    Publisher.publishAll(local, 1, 1, "d/1", "d/2");
+                    return service.status().bridge("b").drop() > 0;
+                });
                 JsonNode letter = awaitLetters(service, 1).get(0);
                 assertThat(letter.path("topic").asString()).isEqualTo("d/0");
                 assertThat(letter.path("reason").asString()).isEqualTo("hung_up");
                 assertThat(service.status().awaitClosed("b").drop()).isOne();
-                assertThat(service.json("/bridges")
-                                .path("bridges")
-                                .get(0)
-                                .path("status_reason")
-                                .asString())
-                        .contains("d/0", "hung_up");
+                await().atMost(PATIENCE)
+                        .untilAsserted(() -> assertThat(service.json("/bridges")
+                                        .path("bridges")
+                                        .get(0)
+                                        .path("status_reason")
+                                        .asString())
+                                .contains("d/0", "hung_up"));
                 service.kill();
             }
             try (ServiceProcess service = builder.inside().start().awaitReady()) {

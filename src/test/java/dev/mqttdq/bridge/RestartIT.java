@@ -55,7 +55,7 @@ class RestartIT {
                                 "restart-config/bridges.conf",
                                 directory.resolve("data").toString())
                         .contains("port " + service.port(), "port " + service.managementPort(), "bridges: 1")
-                        .containsOnlyOnce("is away");
+                        .containsOnlyOnce("cannot connect to");
             }
 
             try (ServiceProcess service = builder.start().awaitReady()) {

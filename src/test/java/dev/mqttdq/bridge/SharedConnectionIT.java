@@ -72,11 +72,12 @@ class SharedConnectionIT {
             assertThat(service.status().bridge("b").drop()).isOne();
             assertThat(service.status().bridge("a").drop()).isZero();
             assertThat(service.status().bridge("c").drop()).isZero();
-            assertThat(remote.open()).isOne();
+            await().until(() -> remote.open() == 1);
             assertThat(firstArrivals("b/1"))
                     .hasSize(MESSAGES)
                     .isSortedAccordingTo((one, other) -> Integer.compare(number(one), number(other)));
 
+            service.status().awaitOk("c");
             service.reconfigure(config(Stream.of("c"), ""));
             int connections = remote.connections();
             publisher.publishEach(10, 1, "c/1");

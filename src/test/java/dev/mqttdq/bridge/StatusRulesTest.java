@@ -260,7 +260,7 @@ class StatusRulesTest {
         assertThat(opening.statusReason()).isEqualTo("The bridge is starting");
         assertThat(connecting.starting()).isTrue();
         assertThat(down.starting()).isFalse();
-        assertThat(down.advice()).startsWith("See whether the remote runs");
+        assertThat(down.advice()).startsWith("Check that the remote is reachable");
     }
 
     @Test
@@ -308,7 +308,7 @@ class StatusRulesTest {
 
         assertThat(StatusRules.status(bridge)).isEqualTo(BridgeStatus.PARTIAL);
         assertThat(StatusRules.reason(bridge))
-                .isEqualTo("The remote refuses some messages, which are tried again: a message for t was refused");
+                .isEqualTo("The remote refuses some messages, which are being retried: a message for t was refused");
     }
 
     @Test

@@ -189,7 +189,7 @@ class ConfigurationValuesTest {
                 .singleElement()
                 .satisfies(notice -> {
                     assertThat(notice.level()).isEqualTo(Level.WARN);
-                    assertThat(notice.text()).startsWith("bridges.b.buffer_pool_size is no multiple of pool_size");
+                    assertThat(notice.text()).startsWith("bridges.b.buffer_pool_size is not a multiple of pool_size");
                 });
         assertThat(ConfigurationSources.valid("pool_size = 4, buffer_pool_size = 2", "")
                         .load()

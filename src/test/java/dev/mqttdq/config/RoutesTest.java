@@ -146,7 +146,7 @@ class RoutesTest {
         assertThat(sources.problems())
                 .hasSize(1)
                 .allSatisfy(problem -> assertThat(problem.toString())
-                        .contains("go round for ever through", "'b0'", "'b1'", "exclude_topic", "max_hops"));
+                        .contains("circulate through", "'b0'", "'b1'", "exclude_topic", "max_hops"));
         assertThat(ConfigurationSources.hocon(between(bridges, "max_hops = 1")).problems())
                 .isEmpty();
     }

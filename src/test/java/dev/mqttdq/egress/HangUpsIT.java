@@ -113,13 +113,13 @@ class HangUpsIT {
             bridge.append(which.taboo.message);
             bridge.appendAll(ordinary(which.after, MESSAGES));
             // Without a later message as a control, nothing would show that the remote still accepts any.
-bridge.append(controlTopic(which.taboo.message.topic()), "", Qos.AT_LEAST_ONCE);
-bridge.start();
+            bridge.append(controlTopic(which.taboo.message.topic()), "", Qos.AT_LEAST_ONCE);
+            bridge.start();
 
-bridge.awaitDrained();
+            bridge.awaitDrained();
 
-assertThat(bridge.counters().publish()).isEqualTo(MESSAGES + 1);
-assertThat(bridge.counters().drop(DropReason.HUNG_UP)).isOne();
+            assertThat(bridge.counters().publish()).isEqualTo(MESSAGES + 1);
+            assertThat(bridge.counters().drop(DropReason.HUNG_UP)).isOne();
             assertThat(bridge.deadLetters().messages())
                     .hasSize(1)
                     .first()
@@ -140,62 +140,80 @@ assertThat(bridge.counters().drop(DropReason.HUNG_UP)).isOne();
     }
 
     private static String controlTopic(String inPartitionOf) {
-return IntStream.range(0, 100).mapToObj(i -> "control/" + i).filter(topic -> TopicHash.partition(topic, 4) == TopicHash.partition(inPartitionOf, 4)).findFirst().orElseThrow();
-}
+        return IntStream.range(0, 100)
+                .mapToObj(i -> "control/" + i)
+                .filter(topic -> TopicHash.partition(topic, 4) == TopicHash.partition(inPartitionOf, 4))
+                .findFirst()
+                .orElseThrow();
+    }
 
-@ParameterizedTest
-@ValueSource(booleans = {true, false})
-void keepsEveryMessageWhileTheRemoteAcceptsNone(boolean reportsQuota) {
-peer.on(PUBLISH, reportsQuota ? Reaction.bytes(new byte[] {(byte) 0xe0, 2, (byte) 0x97, 0}) : Reaction.HANG_UP);
-try (RemoteSide bridge = RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).maxPublishRetries(2).build(directory), InstantSource.system())) {
-bridge.appendAll(ordinary(0, reportsQuota ? 1 : 3));
-bridge.start();
-peer.awaitReceived(CONNECT, reportsQuota ? 3 : 14);
-bridge.awaitProblem(reportsQuota ? "quota exceeded" : "all are kept");
-peer.on(PUBLISH, Reaction.ANSWER);
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void keepsEveryMessageWhileTheRemoteAcceptsNone(boolean reportsQuota) {
+        peer.on(PUBLISH, reportsQuota ? Reaction.bytes(new byte[] {(byte) 0xe0, 2, (byte) 0x97, 0}) : Reaction.HANG_UP);
+        try (RemoteSide bridge = RemoteSide.opened(
+                BridgeSettingsBuilder.to(peer.port()).maxPublishRetries(2).build(directory), InstantSource.system())) {
+            bridge.appendAll(ordinary(0, reportsQuota ? 1 : 3));
+            bridge.start();
+            peer.awaitReceived(CONNECT, reportsQuota ? 3 : 14);
+            bridge.awaitProblem(reportsQuota ? "quota exceeded" : "all are kept");
+            peer.on(PUBLISH, Reaction.ANSWER);
 
-assertThat(bridge.awaitDrained().counters().drop()).isZero();
-}
-}
+            assertThat(bridge.awaitDrained().counters().drop()).isZero();
+        }
+    }
 
-@Test
-void manyPoisonMessagesDoNotBlockOtherTopics() {
-peer.on(PUBLISH, exchange -> (exchange.packet().qos() == 2 ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
-try (RemoteSide bridge = RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).build(directory), InstantSource.system())) {
-bridge.appendAll(IntStream.range(0, 100).mapToObj(i -> Taboo.message("bad/" + i, TEXT, Qos.EXACTLY_ONCE, false)).toList());
-bridge.appendAll(ordinary(0, 100));
-bridge.start();
+    @Test
+    void manyPoisonMessagesDoNotBlockOtherTopics() {
+        peer.on(
+                PUBLISH,
+                exchange -> (exchange.packet().qos() == 2 ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
+        try (RemoteSide bridge =
+                RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).build(directory), InstantSource.system())) {
+            bridge.appendAll(IntStream.range(0, 100)
+                    .mapToObj(i -> Taboo.message("bad/" + i, TEXT, Qos.EXACTLY_ONCE, false))
+                    .toList());
+            bridge.appendAll(ordinary(0, 100));
+            bridge.start();
 
-await().atMost(Duration.ofMinutes(1)).until(() -> bridge.counters().publish() == 100);
-assertThat(peer.connections()).isLessThan(40);
-bridge.awaitProblem("remote_qos = 1");
-}
-}
+            await().atMost(Duration.ofMinutes(1)).until(() -> bridge.counters().publish() == 100);
+            assertThat(peer.connections()).isLessThan(40);
+            bridge.awaitProblem("remote_qos = 1");
+        }
+    }
 
-@Test
-void usesTheNextMessageOfTheTopicIfThereIsNoOtherControl() {
-peer.on(PUBLISH, exchange -> (exchange.packet().text().equals("0 ") ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
-try (RemoteSide bridge = RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).build(directory), InstantSource.system())) {
-bridge.appendEach("t", 0, 5, Qos.AT_LEAST_ONCE);
-bridge.start();
+    @Test
+    void usesTheNextMessageOfTheTopicIfThereIsNoOtherControl() {
+        peer.on(
+                PUBLISH,
+                exchange ->
+                        (exchange.packet().text().equals("0 ") ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
+        try (RemoteSide bridge =
+                RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).build(directory), InstantSource.system())) {
+            bridge.appendEach("t", 0, 5, Qos.AT_LEAST_ONCE);
+            bridge.start();
 
-assertThat(bridge.awaitDrained().counters().publish()).isEqualTo(4);
-assertThat(bridge.deadLetters().texts()).containsExactly("0 ");
-}
-}
+            assertThat(bridge.awaitDrained().counters().publish()).isEqualTo(4);
+            assertThat(bridge.deadLetters().texts()).containsExactly("0 ");
+        }
+    }
 
-@Test
-void namesAClientIdThatTwoSitesShare() {
-try (Mosquitto broker = Mosquitto.started()) {
-BridgeSettingsBuilder settings = BridgeSettingsBuilder.to(broker.port()).version(ProtocolVersion.V4);
-try (RemoteSide one = RemoteSide.started(settings.name("one").build(directory));
-RemoteSide two = RemoteSide.started(settings.name("two").build(directory))) {
-await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(one.connector().problem() + two.connector().problem()).contains("same client ID 'connector-0'"));
-}
-}
-}
+    @Test
+    void namesAClientIdThatTwoSitesShare() {
+        try (Mosquitto broker = Mosquitto.started()) {
+            BridgeSettingsBuilder settings =
+                    BridgeSettingsBuilder.to(broker.port()).version(ProtocolVersion.V4);
+            try (RemoteSide one = RemoteSide.started(settings.name("one").build(directory));
+                    RemoteSide two = RemoteSide.started(settings.name("two").build(directory))) {
+                await().atMost(Duration.ofMinutes(1))
+                        .untilAsserted(() -> assertThat(one.connector().problem()
+                                        + two.connector().problem())
+                                .contains("same client ID 'connector-0'"));
+            }
+        }
+    }
 
-private static List<BridgeMessage> ordinary(int from, int to) {
+    private static List<BridgeMessage> ordinary(int from, int to) {
         return IntStream.range(from, to)
                 .mapToObj(i -> Taboo.message(
                         "t/" + i % TOPICS,

@@ -28,14 +28,21 @@ class SlowLinkIT {
 
     private static final Duration SECOND = Duration.ofSeconds(1);
 
-    @TempDir Path directory;
+    @TempDir
+    Path directory;
 
     @ParameterizedTest
     @CsvSource({"AT_LEAST_ONCE,0", "AT_LEAST_ONCE,60", "EXACTLY_ONCE,60", "AT_MOST_ONCE,60"})
     void deliversAMessageThatTakesLongerThanBothTimeouts(Qos qos, int bufferSeconds) throws IOException {
         try (ScriptedPeer peer = ScriptedPeer.started();
-                EmulatedLink link = new EmulatedLink(peer.port(), 800_000, Duration.ZERO, Duration.ofSeconds(bufferSeconds));
-                RemoteSide bridge = RemoteSide.opened(BridgeSettingsBuilder.to(link.port()).ackTimeout(Duration.ofSeconds(2)).keepalive(Duration.ofSeconds(2)).build(directory), InstantSource.system())) {
+                EmulatedLink link =
+                        new EmulatedLink(peer.port(), 800_000, Duration.ZERO, Duration.ofSeconds(bufferSeconds));
+                RemoteSide bridge = RemoteSide.opened(
+                        BridgeSettingsBuilder.to(link.port())
+                                .ackTimeout(Duration.ofSeconds(2))
+                                .keepalive(Duration.ofSeconds(2))
+                                .build(directory),
+                        InstantSource.system())) {
             // Its PUBREL has to wait behind the large message.
             bridge.append("t", "before", Qos.EXACTLY_ONCE);
             bridge.append("t", new byte[600_000], qos, MessageProperties.NONE);
@@ -52,7 +59,10 @@ class SlowLinkIT {
     void detectsADeadLinkWithAFullWindow() {
         try (ScriptedPeer peer = ScriptedPeer.started();
                 TcpProxy link = TcpProxy.to(peer.port());
-                RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(link.port()).ackTimeout(SECOND).build(directory)).awaitConnected()) {
+                RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(link.port())
+                                .ackTimeout(SECOND)
+                                .build(directory))
+                        .awaitConnected()) {
             link.blackHole();
             for (int i = 0; i < 32; i++) {
                 bridge.append("t", new byte[6_000], Qos.AT_LEAST_ONCE, MessageProperties.NONE);
@@ -64,7 +74,11 @@ class SlowLinkIT {
     @Test
     void neitherReconnectsNorIdleConnectorsCountAsProgress() {
         try (ScriptedPeer peer = ScriptedPeer.started().on(PUBLISH, Reaction.SILENCE);
-                RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(peer.port()).connections(2).partitions(2).ackTimeout(SECOND).build(directory))) {
+                RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(peer.port())
+                        .connections(2)
+                        .partitions(2)
+                        .ackTimeout(SECOND)
+                        .build(directory))) {
             bridge.append("t", "stuck", Qos.AT_LEAST_ONCE);
             peer.awaitReceived(PUBLISH, 1);
             long firstSent = System.nanoTime();

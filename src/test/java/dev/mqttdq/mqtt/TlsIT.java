@@ -182,8 +182,8 @@ class TlsIT {
     void readsNothingEndlessAndTellsNothingOfAFile() throws IOException {
         Path secret = Files.writeString(directory.resolve("secret"), "hunter2");
         try (Mosquitto broker = serving(authority.issue("127.0.0.1"))) {
-            assertRefuses("127.0.0.1", broker, trusting(Path.of("/dev/zero")), "/dev/zero is no regular file");
-            assertRefuses("127.0.0.1", broker, trusting(secret), secret + " holds nothing in PEM");
+            assertRefuses("127.0.0.1", broker, trusting(Path.of("/dev/zero")), "/dev/zero is not a regular file");
+            assertRefuses("127.0.0.1", broker, trusting(secret), secret + " contains no PEM data");
         }
     }
 

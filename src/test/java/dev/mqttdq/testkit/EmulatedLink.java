@@ -5,7 +5,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -34,7 +33,8 @@ public final class EmulatedLink implements AutoCloseable {
     private final long bufferNanos;
 
     /** Empty at the end of the stream. */
-    private record Chunk(ByteBuffer bytes, long dueNanos) {}
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    private record Chunk(byte[] bytes, long dueNanos) {}
 
     private final class Wire {
         private final AtomicLong delivered = new AtomicLong();
@@ -63,29 +63,35 @@ public final class EmulatedLink implements AutoCloseable {
         });
     }
 
-    public int port() { return server.getLocalPort(); }
+    public int port() {
+        return server.getLocalPort();
+    }
 
     /** Bytes that have reached the broker. */
-    public long bytesDelivered() { return uplink.delivered.get(); }
+    public long bytesDelivered() {
+        return uplink.delivered.get();
+    }
 
     private void forward(Socket from, Socket to, Wire wire) throws IOException {
         sockets.add(from);
         to.setTcpNoDelay(true);
         BlockingQueue<Chunk> chunks = new LinkedBlockingQueue<>();
-        run(() -> chunks.add(new Chunk(ByteBuffer.allocate(0), 0)), () -> {
+        run(() -> chunks.add(new Chunk(new byte[0], 0)), () -> {
             byte[] buffer = new byte[(int) Math.max(256, bytesPerSecond / 500)];
-            for (int count = from.getInputStream().read(buffer); count > 0; count = from.getInputStream().read(buffer)) {
+            for (int count = from.getInputStream().read(buffer);
+                    count > 0;
+                    count = from.getInputStream().read(buffer)) {
                 long sent = wire.transmit(count);
-                chunks.add(new Chunk(ByteBuffer.wrap(Arrays.copyOf(buffer, count)), sent + delayNanos));
+                chunks.add(new Chunk(Arrays.copyOf(buffer, count), sent + delayNanos));
                 TimeUnit.NANOSECONDS.sleep(sent - bufferNanos - System.nanoTime());
             }
             return true;
         });
         run(to, () -> {
-            for (Chunk chunk = chunks.take(); chunk.bytes.hasRemaining(); chunk = chunks.take()) {
+            for (Chunk chunk = chunks.take(); chunk.bytes.length > 0; chunk = chunks.take()) {
                 TimeUnit.NANOSECONDS.sleep(chunk.dueNanos - System.nanoTime());
-                to.getOutputStream().write(chunk.bytes.array());
-                wire.delivered.addAndGet(chunk.bytes.remaining());
+                to.getOutputStream().write(chunk.bytes);
+                wire.delivered.addAndGet(chunk.bytes.length);
             }
             return true;
         });

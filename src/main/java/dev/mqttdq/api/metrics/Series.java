@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 
 /**
  * A time series of bridges, queues and the configuration. {@link #ALL} is the one place where they are named: the REST API,
- * {@code /actuator/prometheus} and the table in docs/monitoring.md have them from there. Names and labels are public:
+ * {@code /actuator/prometheus} and the table in docs/reference/metrics.md have them from there. Names and labels are public:
  * dashboards and alert rules depend on them.
  *
  * @param each what there is a line for
@@ -87,19 +87,23 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "Messages accepted into the queue",
                     BridgeSnapshot::enqueue),
             BRIDGE.series(
-                    "emqx_bridge_mqtt_dq_bridge_dequeue_total", "Messages durably finished", BridgeSnapshot::dequeue),
+                    "emqx_bridge_mqtt_dq_bridge_dequeue_total",
+                    "Messages settled on disk (published or dropped)",
+                    BridgeSnapshot::dequeue),
             BRIDGE.series(
-                    "emqx_bridge_mqtt_dq_bridge_publish_total", "Messages the remote took", BridgeSnapshot::publish),
-            BRIDGE.series("emqx_bridge_mqtt_dq_bridge_drop_total", "Messages given up", BridgeSnapshot::drop),
+                    "emqx_bridge_mqtt_dq_bridge_publish_total",
+                    "Messages delivered to the remote",
+                    BridgeSnapshot::publish),
+            BRIDGE.series(
+                    "emqx_bridge_mqtt_dq_bridge_drop_total", "Messages dropped or dead-lettered", BridgeSnapshot::drop),
             STATUS.series(
                     "emqx_bridge_mqtt_dq_bridge_status",
-                    "1 for the status the bridge has, 0 for the others",
+                    "1 for the current status of the bridge, 0 for the others",
                     Entry::getValue),
-            RETRY_REASON.series(
-                    "emqx_bridge_mqtt_dq_bridge_retry_reason_total", "Attempts repeated, by reason", Entry::getValue),
+            RETRY_REASON.series("emqx_bridge_mqtt_dq_bridge_retry_reason_total", "Retries, by reason", Entry::getValue),
             BUFFER.series(
                     "emqx_bridge_mqtt_dq_buffer_buffered",
-                    "Messages on disk, not yet handed to a connector",
+                    "Messages on disk, not yet read by a connector",
                     BufferSnapshot::buffered),
             CONNECTOR.series(
                     "emqx_bridge_mqtt_dq_connector_backlog",
@@ -117,78 +121,87 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                             .sum()),
             SERVICE.series(
                     "mqtt_dq_volume_free_bytes",
-                    "Free bytes of the volume that holds the messages, or of the fullest where there are several",
+                    "Free bytes of the volume that holds the messages, or of the fullest if there are several",
                     Series::freeBytes),
-            DROP_REASON.series("mqtt_dq_bridge_drop_reason_total", "Messages given up, by reason", Entry::getValue),
+            DROP_REASON.series(
+                    "mqtt_dq_bridge_drop_reason_total",
+                    "Messages dropped or dead-lettered, by reason",
+                    Entry::getValue),
             BRIDGE.series(
                     "mqtt_dq_bridge_local_connected",
-                    "1 while the bridge is subscribed at the local broker",
+                    "1 while the bridge is subscribed at its source",
                     bridge -> flag(bridge.enabled() && bridge.localConnected())),
+            BRIDGE.series("mqtt_dq_bridge_dead_letters", "Dead letters stored on disk", BridgeSnapshot::deadLetters),
             BRIDGE.series(
-                    "mqtt_dq_bridge_dead_letters",
-                    "Messages that the remote does not take, kept to be sent again or deleted",
-                    BridgeSnapshot::deadLetters),
+                    "mqtt_dq_bridge_sessions_lost_total",
+                    "Reconnects at which the source broker no longer had the session",
+                    BridgeSnapshot::sessionsLost),
+            BRIDGE.series(
+                    "mqtt_dq_bridge_source_dropped_total",
+                    "Messages that the source broker reported as dropped, over all its clients",
+                    BridgeSnapshot::sourceDropped),
             BUFFER.series("mqtt_dq_buffer_disk_bytes", "Bytes of the partition's files", BufferSnapshot::diskBytes),
             BUFFER.series(
                     "mqtt_dq_buffer_limit_bytes", "queue.max_total_bytes of the partition", BufferSnapshot::limitBytes),
             BUFFER.series(
                     "mqtt_dq_buffer_oldest_age_seconds",
-                    "How long the partition's oldest message has waited",
+                    "Age of the partition's oldest message",
                     buffer -> buffer.oldestAgeMs() / 1000.0),
             CONNECTOR.series(
                     "mqtt_dq_connector_connected",
                     "1 while the connector is connected to the remote",
                     connector -> flag(connector.connected())),
             CONNECTOR.series(
-                    "mqtt_dq_connector_reconnects_total",
-                    "Connections to the remote made after the first",
-                    ConnectorSnapshot::reconnects),
+                    "mqtt_dq_connector_reconnects_total", "Reconnects to the remote", ConnectorSnapshot::reconnects),
             SERVICE.series(
                     "mqtt_dq_config_generation",
-                    "Which configuration is in force; grows with each new one",
+                    "Generation of the active configuration",
                     now -> now.configuration().generation()),
             SERVICE.series(
                     "mqtt_dq_config_rejected",
-                    "1 while the sources hold a configuration that was refused",
+                    "1 while the latest configuration is rejected",
                     now -> flag(now.configuration().isRejected())),
             SERVICE.series(
                     "mqtt_dq_config_last_reload_timestamp_seconds",
-                    "When a configuration was last looked for, since the epoch",
+                    "Unix time of the last reload attempt",
                     now -> now.configuration().lastReload().at().getEpochSecond()),
-            QUEUE.series("mqtt_dq_queue_messages", "Messages in the queue, with those in flight", QueueStats::messages),
-            QUEUE.series("mqtt_dq_queue_bytes", "Bytes of these messages", QueueStats::bytes),
+            QUEUE.series(
+                    "mqtt_dq_queue_messages", "Messages in the queue, including those in flight", QueueStats::messages),
+            QUEUE.series("mqtt_dq_queue_bytes", "Size of the queued messages in bytes", QueueStats::bytes),
             QUEUE.series("mqtt_dq_queue_bytes_on_disk", "Bytes of the queue's files", QueueStats::bytesOnDisk),
             QUEUE_SETTINGS.series(
                     "mqtt_dq_queue_limit_messages",
-                    "limits.max_message_count of the queue, where it has one",
+                    "limits.max_message_count of the queue, if set",
                     queue -> limit(queue.maxMessages())),
             QUEUE_SETTINGS.series(
                     "mqtt_dq_queue_limit_bytes",
-                    "limits.max_message_bytes of the queue, where it has one",
+                    "limits.max_message_bytes of the queue, if set",
                     queue -> limit(queue.maxMessageBytes())),
             QUEUE.series(
                     "mqtt_dq_queue_oldest_age_seconds",
-                    "How long the oldest message has waited",
+                    "Age of the oldest message",
                     queue -> queue.oldestAgeMs() / 1000.0),
             QUEUE.series("mqtt_dq_queue_subscribers", "Subscriptions attached to the queue", QueueStats::subscribers),
             QUEUE.series(
                     "mqtt_dq_queue_silent",
-                    "Subscriptions that name another filter than the queue has",
+                    "Subscriptions that receive nothing because their filter differs from the queue's",
                     QueueStats::silent),
             QUEUE.series("mqtt_dq_queue_inflight", "Messages sent, not yet acknowledged", QueueStats::inflight),
-            QUEUE.series("mqtt_dq_queue_enqueued_total", "Messages taken into the queue", QueueStats::enqueued),
+            QUEUE.series("mqtt_dq_queue_enqueued_total", "Messages accepted into the queue", QueueStats::enqueued),
             QUEUE.series(
-                    "mqtt_dq_queue_delivered_total", "Times a message was sent to a subscriber", QueueStats::delivered),
+                    "mqtt_dq_queue_delivered_total",
+                    "Deliveries to consumers, including redeliveries",
+                    QueueStats::delivered),
             QUEUE.series("mqtt_dq_queue_acked_total", "Messages consumed", QueueStats::acked),
-            QUEUE.series("mqtt_dq_queue_rejected_total", "Times a subscriber refused a message", QueueStats::rejected),
+            QUEUE.series("mqtt_dq_queue_rejected_total", "Deliveries rejected by consumers", QueueStats::rejected),
             QUEUE.series(
                     "mqtt_dq_queue_replaced_total",
-                    "Messages replaced by a newer one with their key",
+                    "Messages replaced by a newer one with the same key",
                     QueueStats::replaced),
-            QUEUE.series("mqtt_dq_queue_expired_total", "Messages that grew too old", QueueStats::expired),
+            QUEUE.series("mqtt_dq_queue_expired_total", "Messages that expired", QueueStats::expired),
             QUEUE.series(
                     "mqtt_dq_queue_dropped_total",
-                    "Messages given up: over a limit, rejected too often, damaged, or without a key",
+                    "Messages dropped: over a limit, rejected too often, corrupt, or without a key",
                     QueueStats::dropped),
             QUEUE.series(
                     "mqtt_dq_queue_local_connected",
@@ -196,7 +209,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     queue -> flag(queue.localConnected())),
             QUEUE.series(
                     "mqtt_dq_queue_problem",
-                    "1 while something is wrong with the queue",
+                    "1 while the queue reports a problem",
                     queue -> flag(queue.problem() != null)));
 
     /** Whether it only grows while the process lives. */

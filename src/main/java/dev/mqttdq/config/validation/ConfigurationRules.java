@@ -60,12 +60,12 @@ public final class ConfigurationRules {
         String path = "bridges." + bridge.name();
         String former = bridge.renamedFrom();
         if (former != null && configuration.bridges().containsKey(former)) {
-            findings.refuse(path + ".renamed_from", former, "must be no bridge that there is");
+            findings.refuse(path + ".renamed_from", former, "must not name a configured bridge");
         }
         if (bridge.bufferPoolSize() < bridge.poolSize()) {
             findings.warn(path + ".buffer_pool_size is smaller than pool_size: some connections stay idle");
         } else if (bridge.bufferPoolSize() % bridge.poolSize() != 0) {
-            findings.warn(path + ".buffer_pool_size is no multiple of pool_size: connections get uneven shares");
+            findings.warn(path + ".buffer_pool_size is not a multiple of pool_size: connections get uneven shares");
         }
         String version = path + ".proto_ver";
         if (!findings.concern(version)) {
@@ -97,7 +97,7 @@ public final class ConfigurationRules {
     private void checkSource(BridgeSettings bridge, String path) {
         BrokerSettings source = bridge.source();
         if (source.key().equals(bridge.remote().key())) {
-            findings.refuse(path + ".remote", source.name(), "must not be the source too");
+            findings.refuse(path + ".remote", source.name(), "must differ from source");
         }
         boolean isV5 = source.protoVer() == ProtocolVersion.V5 && bridge.protoVer() == ProtocolVersion.V5;
         if (bridge.site() != null && !isV5) {
@@ -125,7 +125,7 @@ public final class ConfigurationRules {
                     .forEach(filter -> findings.refuse(
                             path + ".strip_prefix",
                             prefix.value(),
-                            "must be the beginning of every filter_topic, also of " + filter.value()));
+                            "must be a prefix of every filter_topic, including " + filter.value()));
         }
         List<TopicFilter> overlapping = bridge.filterTopic().overlapping();
         if (overlapping.isEmpty()) {
@@ -135,10 +135,10 @@ public final class ConfigurationRules {
         if (configuration.cluster().enabled()) {
             findings.refuse(
                     path + ".filter_topic",
-                    "must not have filters with topics in common, as " + both + ", where cluster.enabled is true: two"
+                    "must not have overlapping filters, such as " + both + ", if cluster.enabled is true: two"
                             + " instances would get a copy each. Use one filter for both, and exclude_topic");
         } else if (bridge.source().protoVer() != ProtocolVersion.V5) {
-            findings.warn(path + ".filter_topic: " + both + " have topics in common, and "
+            findings.warn(path + ".filter_topic: " + both + " overlap, and "
                     + bridge.source().key()
                     + ".proto_ver is " + bridge.source().protoVer().label()
                     + ": some brokers send such messages twice, and they are forwarded twice");
@@ -160,8 +160,8 @@ public final class ConfigurationRules {
             findings.refuse(
                     path,
                     configuration.shown(path, first.remoteTopic().value()),
-                    "must not lead back: what matches " + loop.topics() + " would go round for ever through '" + names
-                            + "'; keep it out of one of them with exclude_topic, or set site (or max_hops) there");
+                    "must not create a loop: messages matching " + loop.topics() + " would circulate through '" + names
+                            + "'; exclude them from one bridge with exclude_topic, or set site (or max_hops) there");
         }
     }
 
@@ -186,7 +186,7 @@ public final class ConfigurationRules {
                 && hasPassword) {
             findings.refuse(
                     broker.key() + (access.passwordFile() == null ? ".password" : ".password_file"),
-                    "must not be set without username where " + field + " is " + version.label());
+                    "must not be set without username if " + field + " is " + version.label());
         }
     }
 
@@ -234,7 +234,7 @@ public final class ConfigurationRules {
             String first = firstByClientIds.putIfAbsent(clientIds, bridge.name());
             if (first != null && bridge.enable()) {
                 findings.warn("bridges." + bridge.name() + ".clientid_prefix is also that of bridge '" + first
-                        + "' at the same remote: their connections would take each other over");
+                        + "' at the same remote: their connections would disconnect each other");
             }
         }
     }
@@ -244,27 +244,27 @@ public final class ConfigurationRules {
         ProfileRules.check(broker, findings);
         SslSettings ssl = broker.ssl();
         if (ssl.certfile() != null && ssl.keyfile() == null) {
-            findings.refuse(path + ".ssl.keyfile", "is required beside ssl.certfile");
+            findings.refuse(path + ".ssl.keyfile", "is required with ssl.certfile");
         }
         if (ssl.keyfile() != null && ssl.certfile() == null) {
-            findings.refuse(path + ".ssl.certfile", "is required beside ssl.keyfile");
+            findings.refuse(path + ".ssl.certfile", "is required with ssl.keyfile");
         }
         AccessSettings access = broker.access();
         if (access.usernameFile() != null && !broker.username().isEmpty()) {
-            findings.refuse(path + ".username_file", "must not be set beside username");
+            findings.refuse(path + ".username_file", "must not be set together with username");
         }
         if (access.passwordFile() != null && !broker.password().isEmpty()) {
-            findings.refuse(path + ".password_file", "must not be set beside password");
+            findings.refuse(path + ".password_file", "must not be set together with password");
         }
         String password = broker.password().value();
         boolean hasPassword = access.passwordFile() != null
                 || !password.isEmpty() && VariableReference.nameIn(password).isEmpty();
         if (!ssl.enable() && hasPassword) {
-            findings.warn(
-                    path + ".password is sent in plain text, because ssl.enable is false: whoever is on the way can"
-                            + " read it");
+            findings.warn(path
+                    + ".password is sent in plain text, because ssl.enable is false: anyone on the network path can"
+                    + " read it");
         } else if (ssl.enable() && ssl.verify() == SslSettings.Verify.VERIFY_NONE) {
-            findings.warn(path + ".ssl.verify is verify_none: nobody checks that the broker is who it says it is");
+            findings.warn(path + ".ssl.verify is verify_none: the broker's certificate is not verified");
         }
     }
 
@@ -291,20 +291,20 @@ public final class ConfigurationRules {
                     "must be at least the number of declared queues, which is " + declared);
         }
         if (declared > 0 && queues.options().enable() == Switch.OFF) {
-            findings.refuse("queues.enable", false, "must not be false where queues are declared");
+            findings.refuse("queues.enable", false, "must not be false if queues are declared");
         }
         check(queues.options().autoCreate(), "queues.auto_create", findings);
         queues.listener().users().forEach((name, password) -> {
             if (password.value().startsWith("{noop}")) {
                 findings.warn(SettingsTree.item("queues.listener.users", name)
-                        + " is not hashed: whoever reads the configuration knows the password");
+                        + " is not hashed: anyone who can read the configuration can read the password");
             }
         });
         queues.declared().forEach((name, queue) -> {
             String path = SettingsTree.item("queues.declare", name);
             String former = queue.renamedFrom();
             if (former != null && queues.declared().containsKey(former)) {
-                findings.refuse(path + ".renamed_from", former, "must be no queue that there is");
+                findings.refuse(path + ".renamed_from", former, "must not name a declared queue");
             }
             queues.warnings(queue).forEach(warning -> findings.warn(path + "." + warning));
         });
@@ -312,7 +312,7 @@ public final class ConfigurationRules {
 
     public static void check(AutoCreate autoCreate, String path, Findings findings) {
         if (autoCreate.regular() != null && autoCreate.lastValue() != null) {
-            findings.refuse(path, "must not make both kinds of queues: set regular or lastvalue to false");
+            findings.refuse(path, "must not create both kinds of queues: set regular or lastvalue to false");
         }
     }
 }

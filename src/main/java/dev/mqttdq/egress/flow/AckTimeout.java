@@ -43,7 +43,9 @@ public final class AckTimeout {
 
     /** Restores the initial rate once an equally large message shows that the link is fast enough for it. */
     public void acknowledged(int payloadBytes, long latencyNanos) {
-        if (timedOutBytes > 0 && payloadBytes >= timedOutBytes && latencyNanos < TimeUnit.SECONDS.toNanos(payloadBytes / INITIAL_RATE)) {
+        if (timedOutBytes > 0
+                && payloadBytes >= timedOutBytes
+                && latencyNanos < TimeUnit.SECONDS.toNanos(payloadBytes / INITIAL_RATE)) {
             timedOutBytes = 0;
             minBytesPerSecond = INITIAL_RATE;
         }

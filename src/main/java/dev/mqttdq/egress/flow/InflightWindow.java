@@ -21,7 +21,9 @@ public final class InflightWindow {
     /** Applies the limits of a new connection. */
     public void open(Connack limits) {
         receiveMaximum = limits.receiveMaximum();
-        maxQos2 = limits.features().version() == ProtocolVersion.V5 ? Integer.MAX_VALUE : Connack.MOST_EXACTLY_ONCE_BEFORE_V5;
+        maxQos2 = limits.features().version() == ProtocolVersion.V5
+                ? Integer.MAX_VALUE
+                : Connack.MOST_EXACTLY_ONCE_BEFORE_V5;
     }
 
     /** Whether one more message of any QoS may be sent. */

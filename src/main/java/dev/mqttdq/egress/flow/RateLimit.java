@@ -18,18 +18,22 @@ public final class RateLimit {
     }
 
     /** Takes a permit from both limits or from neither. This one must not be shared between threads. */
-public Duration acquireWith(RateLimit shared, long nowNanos) {
-Duration wait = acquire(nowNanos);
-if (wait.isZero()) {
-wait = shared.acquire(nowNanos);
-if (!wait.isZero()) { refund(); }
-}
-return wait;
-}
+    public Duration acquireWith(RateLimit shared, long nowNanos) {
+        Duration wait = acquire(nowNanos);
+        if (wait.isZero()) {
+            wait = shared.acquire(nowNanos);
+            if (!wait.isZero()) {
+                refund();
+            }
+        }
+        return wait;
+    }
 
-private synchronized void refund() { next -= interval; }
+    private synchronized void refund() {
+        next -= interval;
+    }
 
-/** Takes a permit for one message and returns zero, or returns the time until there is one. */
+    /** Takes a permit for one message and returns zero, or returns the time until there is one. */
     public Duration acquire(long nowNanos) {
         return interval == 0 ? Duration.ZERO : acquireOne(nowNanos);
     }

@@ -14,24 +14,28 @@ public final class AttemptHistory {
     private static final Past NONE = new Past(0, false, 0);
 
     /** Brokers process in order, so a poison message is among the first unacknowledged ones. Each costs a round trip. */
-private static final int MAX_SUSPECTS = 32;
+    private static final int MAX_SUSPECTS = 32;
 
-private final TreeMap<Long, Past> pasts = new TreeMap<>();
+    private final TreeMap<Long, Past> pasts = new TreeMap<>();
     private final TreeSet<Long> suspects = new TreeSet<>();
     private long readUpTo;
 
     /**
- * The history of one message.
- *
- * @param attempts failures attributable to it: it was rejected, or alone in flight when the connection closed
- * @param cut whether it was in flight when a connection closed
- * @param notBefore the earliest retry, on the loop's clock
- */
-public record Past(int attempts, boolean cut, long notBefore) {
+     * The history of one message.
+     *
+     * @param attempts failures attributable to it: it was rejected, or alone in flight when the connection closed
+     * @param cut whether it was in flight when a connection closed
+     * @param notBefore the earliest retry, on the loop's clock
+     */
+    public record Past(int attempts, boolean cut, long notBefore) {
 
-public Past refused(long notBefore) { return new Past(attempts + 1, false, notBefore); }
+        public Past refused(long notBefore) {
+            return new Past(attempts + 1, false, notBefore);
+        }
 
-public Past cut(boolean attributable) { return new Past(attempts + (attributable ? 1 : 0), true, notBefore); }
+        public Past cut(boolean attributable) {
+            return new Past(attempts + (attributable ? 1 : 0), true, notBefore);
+        }
     }
 
     public Past of(long offset) {
@@ -49,7 +53,9 @@ public Past cut(boolean attributable) { return new Past(attempts + (attributable
     }
 
     public void suspect(long offset) {
-        if (suspects.size() < MAX_SUSPECTS) { suspects.add(offset); }
+        if (suspects.size() < MAX_SUSPECTS) {
+            suspects.add(offset);
+        }
     }
 
     /** Whether there are messages to be sent alone. */

@@ -125,7 +125,9 @@ public final class PoisonDetector {
     }
 
     private boolean isUntriedSuccessor(StoredMessage stored) {
-        return current != null && current.topic.equals(stored.message().topic()) && stored.offset() > current.failedControl;
+        return current != null
+                && current.topic.equals(stored.message().topic())
+                && stored.offset() > current.failedControl;
     }
 
     /**
@@ -139,7 +141,9 @@ public final class PoisonDetector {
         if (state == State.IDLE) {
             return false;
         }
-        State next = suspects.isEmpty() ? State.IDLE : current == null ? State.CONTROL : next(current, exhausted, lastAccepted, now);
+        State next = suspects.isEmpty()
+                ? State.IDLE
+                : current == null ? State.CONTROL : next(current, exhausted, lastAccepted, now);
         if (next == state && current != null) {
             return false;
         }
@@ -171,9 +175,13 @@ public final class PoisonDetector {
 
     private State withoutControl(Suspect suspect, long now) {
         if (state != State.CONTROL) {
-            return state == State.SAME_TOPIC_CONTROL ? State.SIMILAR_SAME_TOPIC_CONTROL : state == State.SIMILAR_CONTROL ? State.RETRY : State.CONTROL;
+            return state == State.SAME_TOPIC_CONTROL
+                    ? State.SIMILAR_SAME_TOPIC_CONTROL
+                    : state == State.SIMILAR_CONTROL ? State.RETRY : State.CONTROL;
         }
-        if (skippedTopics.isEmpty() && !sameTopicTried && suspect.closes >= CLOSES_BEFORE_REORDERING * requiredRounds(now)) {
+        if (skippedTopics.isEmpty()
+                && !sameTopicTried
+                && suspect.closes >= CLOSES_BEFORE_REORDERING * requiredRounds(now)) {
             sameTopicTried = true;
             return State.SAME_TOPIC_CONTROL;
         }
@@ -217,7 +225,9 @@ public final class PoisonDetector {
 
     /** Grows slowly, so that a recovered remote is noticed within a tenth of the time for which it failed. */
     private long delay() {
-        return (long) Math.min((double) MINUTE, FIRST_DELAY * Math.pow(DELAY_GROWTH, Math.max(0, failuresInARow - FAILURES_WITHOUT_BACK_OFF)));
+        return (long) Math.min(
+                (double) MINUTE,
+                FIRST_DELAY * Math.pow(DELAY_GROWTH, Math.max(0, failuresInARow - FAILURES_WITHOUT_BACK_OFF)));
     }
 
     /** Replaces the connection back-off after {@link #failedAlone}. */
@@ -264,7 +274,8 @@ public final class PoisonDetector {
      *
      * @param closedByPeer false for a timeout, which is no evidence
      */
-    public PublishFailure.Kind failedAlone(StoredMessage message, OutboundPublish sent, boolean closedByPeer, long sentAt, long now) {
+    public PublishFailure.Kind failedAlone(
+            StoredMessage message, OutboundPublish sent, boolean closedByPeer, long sentAt, long now) {
         if (state == State.IDLE && now - lastFailure >= MINUTE) {
             suspects.clear();
             searchSince = now;
@@ -304,7 +315,10 @@ public final class PoisonDetector {
             enter(State.CONFIRM, now);
         } else {
             // Failing controls must not keep the earlier suspects waiting.
-            boolean overdue = state != State.RETRY && state != State.RETEST && state != State.CONFIRM && now - lastRetest >= MAX_WITHOUT_RETEST;
+            boolean overdue = state != State.RETRY
+                    && state != State.RETEST
+                    && state != State.CONFIRM
+                    && now - lastRetest >= MAX_WITHOUT_RETEST;
             enter(overdue ? State.RETRY : State.CONTROL, now);
         }
         return poison;
@@ -335,8 +349,17 @@ public final class PoisonDetector {
     }
 
     private String describe(OutboundPublish sent) {
-        return "%s to %s (%d bytes, QoS %d%s); %s%s".formatted(MARKER, Printable.of(sent.topic()), sent.payload().length, sent.qos().value(), sent.retain() ? ", retained" : "",
-                messagesFailedInARow > 1 ? "other messages fail too, so all are kept" : "the message is kept until the remote accepts another one", hint(sent));
+        return "%s to %s (%d bytes, QoS %d%s); %s%s"
+                .formatted(
+                        MARKER,
+                        Printable.of(sent.topic()),
+                        sent.payload().length,
+                        sent.qos().value(),
+                        sent.retain() ? ", retained" : "",
+                        messagesFailedInARow > 1
+                                ? "other messages fail too, so all are kept"
+                                : "the message is kept until the remote accepts another one",
+                        hint(sent));
     }
 
     /** The setting that may make the remote accept such a message, as a suffix; empty if there is none. */
@@ -347,6 +370,8 @@ public final class PoisonDetector {
         return sent.retain() ? "; if the remote does not support retained messages, set remote_retain = false" : "";
     }
 
-/** Resets the back-off, because changed settings may have removed the cause. */
-public void retryNow() { failuresInARow = 0; }
+    /** Resets the back-off, because changed settings may have removed the cause. */
+    public void retryNow() {
+        failuresInARow = 0;
+    }
 }

@@ -25,7 +25,8 @@ public final class RetryAdvice extends AbstractRequestHandlerAdvice {
         try {
             callback.execute();
         } catch (RuntimeException e) {
-            RemoteException cause = new RemoteException(Reason.OTHER, "not sent: " + NestedExceptionUtils.getMostSpecificCause(e));
+            RemoteException cause =
+                    new RemoteException(Reason.OTHER, "not sent: " + NestedExceptionUtils.getMostSpecificCause(e));
             attempts.forEach(attempt -> attempt.complete(new PublishFailure(PublishFailure.Kind.REJECTED, cause)));
         }
         return null;

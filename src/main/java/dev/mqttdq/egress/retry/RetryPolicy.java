@@ -18,7 +18,8 @@ public record RetryPolicy(int maxAttempts) {
     private static final BackOff BACK_OFF = new BackOff();
 
     /** Returns the reason to dead-letter the message, or null to retry it. */
-    @Nullable DropReason deadLetterReason(PublishFailure failure, int attempt) {
+    @Nullable
+    DropReason deadLetterReason(PublishFailure failure, int attempt) {
         DropReason exhausted = maxAttempts >= 0 && attempt >= maxAttempts ? DropReason.RETRIES_EXHAUSTED : null;
         return switch (failure.kind()) {
             case REJECTED -> failure.cause().code() == PACKET_TOO_LARGE ? DropReason.PACKET_TOO_LARGE : exhausted;

@@ -73,7 +73,9 @@ final class Suspects {
 
     /** What remotes commonly object to. It only decides which control message is tried first. */
     private static String kind(BridgeMessage message) {
-        String flags = (message.qos() == Qos.EXACTLY_ONCE ? "+qos2" : "") + (message.retain() ? "+retain" : "") + (message.payload().length > LARGE_BYTES ? "+large" : "");
+        String flags = (message.qos() == Qos.EXACTLY_ONCE ? "+qos2" : "")
+                + (message.retain() ? "+retain" : "")
+                + (message.payload().length > LARGE_BYTES ? "+large" : "");
         return flags.isEmpty() ? DIGITS.matcher(message.topic()).replaceAll("") : flags;
     }
 
@@ -86,7 +88,8 @@ final class Suspects {
         failuresByKind.remove(kind(message));
     }
 
-    @Nullable Suspect of(String topic) {
+    @Nullable
+    Suspect of(String topic) {
         return byTopic.get(topic);
     }
 
@@ -95,7 +98,10 @@ final class Suspects {
     }
 
     Suspect mostSuspicious() {
-        return Collections.max(byTopic.values(), Comparator.<Suspect>comparingInt(suspect -> suspect.rounds).thenComparingInt(suspect -> suspect.closes));
+        return Collections.max(
+                byTopic.values(),
+                Comparator.<Suspect>comparingInt(suspect -> suspect.rounds)
+                        .thenComparingInt(suspect -> suspect.closes));
     }
 
     void remove(Suspect suspect) {

@@ -118,7 +118,7 @@ public final class ClientTls {
         X509Certificate server = (X509Certificate) session.getPeerCertificates()[0];
         if (server.getSubjectAlternativeNames() == null) {
             throw new CertificateException("the certificate of " + server.getSubjectX500Principal()
-                    + " has no subject alternative name: it must be issued again with one");
+                    + " has no subject alternative name: reissue it with one");
         }
     }
 
@@ -130,7 +130,7 @@ public final class ClientTls {
         String text = new String(RegularFile.read(file), StandardCharsets.UTF_8);
         // Anything else would be taken for the name of a file, and told when there is none.
         if (!PemContent.isPresentInText(text)) {
-            throw new IOException(file + " holds nothing in PEM");
+            throw new IOException(file + " contains no PEM data");
         }
         return text;
     }

@@ -70,7 +70,7 @@ final class LocalPublisher implements SessionListener<PublishingConnection> {
     void publish(OutboundPublish publish, Consumer<@Nullable RemoteException> answer) {
         loop.execute(() -> {
             if (waiting.size() >= MOST_WAITING) {
-                answer.accept(new RemoteException(Reason.OTHER, "too much waits for the local broker"));
+                answer.accept(new RemoteException(Reason.OTHER, "the backlog for the local broker is full"));
                 return;
             }
             waiting.add(new Message(publish, answer));

@@ -73,11 +73,15 @@ class RateLimitTest {
         assertThat(limit.acquire(now + wait.toNanos())).isZero();
     }
 
-@ParameterizedTest
-@CsvSource({"100,400", "400,100", "100,0", "0,100"})
-void theLowerOfTwoLimitsApplies(int perConnection, int perBridge) {
-RateLimit own = new RateLimit(perConnection);
-RateLimit shared = new RateLimit(perBridge);
-assertThat(LongStream.range(0, 10_000).filter(millis -> own.acquireWith(shared, millis * 1_000_000).isZero()).count()).isBetween(1_000L, 1_011L);
-}
+    @ParameterizedTest
+    @CsvSource({"100,400", "400,100", "100,0", "0,100"})
+    void theLowerOfTwoLimitsApplies(int perConnection, int perBridge) {
+        RateLimit own = new RateLimit(perConnection);
+        RateLimit shared = new RateLimit(perBridge);
+        assertThat(LongStream.range(0, 10_000)
+                        .filter(millis ->
+                                own.acquireWith(shared, millis * 1_000_000).isZero())
+                        .count())
+                .isBetween(1_000L, 1_011L);
+    }
 }

@@ -27,7 +27,9 @@ class PoisonDetectorTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long ROUND_TRIP = SECOND / 20;
 
-    static IntStream seeds() { return IntStream.range(0, 20); }
+    static IntStream seeds() {
+        return IntStream.range(0, 20);
+    }
 
     @ParameterizedTest
     @MethodSource("seeds")
@@ -38,7 +40,8 @@ class PoisonDetectorTest {
         run.drain(poison::contains, () -> false);
 
         assertThat(run.blamed).containsExactlyInAnyOrderElementsOf(poison);
-        assertThat(run.delivered.values()).allSatisfy(offsets -> assertThat(offsets).isSorted());
+        assertThat(run.delivered.values())
+                .allSatisfy(offsets -> assertThat(offsets).isSorted());
         assertThat(run.now).isLessThan(15 * SECOND);
     }
 
@@ -50,7 +53,8 @@ class PoisonDetectorTest {
         run.drain(offset -> false, () -> random.nextInt(4) == 0);
 
         assertThat(run.blamed).isEmpty();
-        assertThat(run.delivered.values()).allSatisfy(offsets -> assertThat(offsets).isSorted());
+        assertThat(run.delivered.values())
+                .allSatisfy(offsets -> assertThat(offsets).isSorted());
     }
 
     @ParameterizedTest
@@ -77,13 +81,19 @@ class PoisonDetectorTest {
 
         Simulation(int messages, int topics) {
             for (int i = 0; i < messages; i++) {
-                backlog.add(new StoredMessage(i, new BridgeMessage("t/" + i % topics, new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE), null));
+                backlog.add(new StoredMessage(
+                        i,
+                        new BridgeMessage(
+                                "t/" + i % topics, new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
+                        null));
             }
         }
 
         void drain(Predicate<Long> closesOn, BooleanSupplier linkFails) {
             while (!backlog.isEmpty()) {
-                assertThat(now).as("simulated time with %d left", backlog.size()).isLessThan(3_600 * SECOND);
+                assertThat(now)
+                        .as("simulated time with %d left", backlog.size())
+                        .isLessThan(3_600 * SECOND);
                 if (detector.advance(position == backlog.size(), lastAccepted, now)) {
                     position = 0;
                 }
@@ -94,7 +104,9 @@ class PoisonDetectorTest {
                     close(message, sentAt);
                 } else if (message != null) {
                     backlog.remove(position);
-                    delivered.computeIfAbsent(message.message().topic(), topic -> new ArrayList<>()).add(message.offset());
+                    delivered
+                            .computeIfAbsent(message.message().topic(), topic -> new ArrayList<>())
+                            .add(message.offset());
                     lastAccepted = sentAt;
                     detector.acknowledged(message, sentAt, now);
                 }
@@ -109,7 +121,8 @@ class PoisonDetectorTest {
         }
 
         private void close(@Nullable StoredMessage message, long sentAt) {
-            OutboundPublish sent = new OutboundPublish("t", new byte[0], Qos.AT_LEAST_ONCE, false, MessageProperties.NONE);
+            OutboundPublish sent =
+                    new OutboundPublish("t", new byte[0], Qos.AT_LEAST_ONCE, false, MessageProperties.NONE);
             if (message == null) {
                 detector.connectionLost(true, now);
             } else if (detector.failedAlone(message, sent, true, sentAt, now) == PublishFailure.Kind.POISON) {

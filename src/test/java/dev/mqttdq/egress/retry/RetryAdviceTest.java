@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.store.DropReason;
-import dev.mqttdq.store.StorageException.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,10 +21,18 @@ class RetryAdviceTest {
 
     @ParameterizedTest
     @CsvSource({
-        ",0,-1,settle", "REJECTED,135,-1,retry", "REJECTED,135,3,retry", "REJECTED,135,2,retries_exhausted", "REJECTED,149,-1,packet_too_large",
-        "INTERRUPTED,0,0,requeue false", "INTERRUPTED_ALONE,0,-1,requeue true", "INTERRUPTED_ALONE,0,2,retries_exhausted", "POISON,0,-1,hung_up"
+        ",0,-1,settle",
+        "REJECTED,135,-1,retry",
+        "REJECTED,135,3,retry",
+        "REJECTED,135,2,retries_exhausted",
+        "REJECTED,149,-1,packet_too_large",
+        "INTERRUPTED,0,0,requeue false",
+        "INTERRUPTED_ALONE,0,-1,requeue true",
+        "INTERRUPTED_ALONE,0,2,retries_exhausted",
+        "POISON,0,-1,hung_up"
     })
-    void appliesThePolicyToAResultThatArrivesLater(PublishFailure.@Nullable Kind kind, int code, int maxAttempts, String action) {
+    void appliesThePolicyToAResultThatArrivesLater(
+            PublishFailure.@Nullable Kind kind, int code, int maxAttempts, String action) {
         SecondAttempt attempt = new SecondAttempt(maxAttempts);
         send(() -> {}, attempt);
         assertThat(attempt.actions).isEmpty();
@@ -38,7 +45,12 @@ class RetryAdviceTest {
     void retriesTheBatchIfTheHandlerThrows() {
         SecondAttempt one = new SecondAttempt(-1);
         SecondAttempt two = new SecondAttempt(-1);
-        send(() -> { throw new IllegalStateException("broken"); }, one, two);
+        send(
+                () -> {
+                    throw new IllegalStateException("broken");
+                },
+                one,
+                two);
         assertThat(one.actions).containsExactly("retry").isEqualTo(two.actions);
     }
 
@@ -61,25 +73,49 @@ class RetryAdviceTest {
         private final int maxAttempts;
         private BiConsumer<PublishAttempt, @Nullable PublishFailure> observer = (attempt, failure) -> {};
 
-        SecondAttempt(int maxAttempts) { this.maxAttempts = maxAttempts; }
+        SecondAttempt(int maxAttempts) {
+            this.maxAttempts = maxAttempts;
+        }
 
-        @Override public void onResult(BiConsumer<PublishAttempt, @Nullable PublishFailure> observer) { this.observer = observer; }
+        @Override
+        public void onResult(BiConsumer<PublishAttempt, @Nullable PublishFailure> observer) {
+            this.observer = observer;
+        }
 
-        @Override public void complete(@Nullable PublishFailure failure) { observer.accept(this, failure); }
+        @Override
+        public void complete(@Nullable PublishFailure failure) {
+            observer.accept(this, failure);
+        }
 
-        @Override public int number() { return 2; }
+        @Override
+        public int number() {
+            return 2;
+        }
 
-        @Override public RetryPolicy policy() { return new RetryPolicy(maxAttempts); }
+        @Override
+        public RetryPolicy policy() {
+            return new RetryPolicy(maxAttempts);
+        }
 
-        @Override public void settle() { actions.add("settle"); }
+        @Override
+        public void settle() {
+            actions.add("settle");
+        }
 
-        @Override public void retryAfter(Duration delay, RemoteException cause) {
+        @Override
+        public void retryAfter(Duration delay, RemoteException cause) {
             assertThat(delay).isBetween(Duration.ofMillis(1_500), Duration.ofSeconds(2));
             actions.add("retry");
         }
 
-        @Override public void requeue(boolean countsAsAttempt) { actions.add("requeue " + countsAsAttempt); }
+        @Override
+        public void requeue(boolean countsAsAttempt) {
+            actions.add("requeue " + countsAsAttempt);
+        }
 
-        @Override public void deadLetter(DropReason reason, RemoteException cause) { actions.add(reason.label()); }
+        @Override
+        public void deadLetter(DropReason reason, RemoteException cause) {
+            actions.add(reason.label());
+        }
     }
 }
