@@ -67,7 +67,7 @@ public final class StatusRules {
         }
         String error = error(finding, bridge);
         if (error != null && error.contains(TakeoverDetector.MARKER)) {
-            return "Give each site its own clientid_prefix";
+            return "Check the broker's log for this client ID, and give each site its own clientid_prefix";
         }
         if (error != null && error.contains(PoisonDetector.MARKER)) {
             return "Check the remote's log, quota, ACL rules and message limits; queued messages stay on disk";

@@ -18,7 +18,7 @@ public final class TakeoverDetector {
     /** Longer than the longest reconnect delay of the competing client. */
     private static final long SHORT_LIVED = Duration.ofSeconds(90).toNanos();
 
-    private static final long MARGIN = Duration.ofSeconds(5).toNanos();
+    private static final long MARGIN = Duration.ofMillis(1_200).toNanos();
 
     private final String clientId;
     private boolean connected;
@@ -46,13 +46,17 @@ public final class TakeoverDetector {
         } else if (reportedByBroker || (reason.isUnexplainedClose() && !explained)) {
             closes++;
             longestLifetime = Math.max(longestLifetime, lifetime);
+        } else {
+            closes = Math.max(0, closes - 1);
         }
         connected = false;
     }
 
     /** Describes the conflict; null if there is none, or the current connection has clearly outlived the earlier ones. */
     public @Nullable String conflict(long nowNanos) {
-        if (connected && nowNanos - connectedAt > 3 * longestLifetime + MARGIN) {
+        // Without the broker's word the cause may be a proxy, so a working connection soon clears the suspicion.
+        long visible = reportedByBroker ? 2 * longestLifetime + MARGIN : MARGIN;
+        if (connected && nowNanos - connectedAt > visible) {
             return null;
         }
         if (reportedByBroker && (!connected || closes > 1)) {
@@ -60,7 +64,7 @@ public final class TakeoverDetector {
         }
         return closes < CLOSES_FOR_CONFLICT
                 ? null
-                : "the broker closed the connection repeatedly soon after accepting it; another client probably "
+                : "the broker closed the connection repeatedly soon after accepting it; unless a proxy or the link is failing, another client "
                         + MARKER + " '" + Printable.of(clientId) + "'";
     }
 }
