@@ -111,7 +111,7 @@ class ClusterConfiguration {
             ObjectProvider<KubernetesClient> kubernetes, Environment environment, ConfigurationService configurations) {
         KubernetesClient client = CloudPlatform.KUBERNETES.isActive(environment) ? kubernetes.getIfAvailable() : null;
         if (client == null) {
-            return () -> Membership.Outlook.stays("not in Kubernetes: only its operator knows whether it goes away");
+            return () -> Membership.Outlook.stays("not in Kubernetes, so a scale-down cannot be detected");
         }
         String pod =
                 environment.getProperty("HOSTNAME", configurations.current().nodeName());

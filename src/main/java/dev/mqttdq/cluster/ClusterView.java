@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What all nodes said at one moment, as far as they answered in time.
@@ -26,6 +27,15 @@ public record ClusterView(List<NodeView> responded, List<FailedNode> failed, Dur
 
     /** A node that did not answer, and why, in words. */
     public record FailedNode(String node, String reason) {}
+
+    /** Adds the removed replicas that still hold data to the failed nodes: the totals lack their messages. */
+    ClusterView withRemovedReplicas() {
+        Stream<FailedNode> removed = responded.stream()
+                .flatMap(node -> Stream.ofNullable(node.replica()))
+                .flatMap(replica -> replica.undrained().stream());
+        return new ClusterView(
+                responded, Stream.concat(failed.stream(), removed).toList(), timeout);
+    }
 
     /** Whether every node answered. */
     public boolean complete() {

@@ -52,7 +52,7 @@ final class DiscoveredPeers implements AutoCloseable {
         }
         if (found.isEmpty()) {
             throw new PeerException(
-                    "the discovery client knows no instance of this service, and mqtt-dq.cluster.peers is empty");
+                    "the discovery client found no instance of this service, and mqtt-dq.cluster.peers is empty");
         }
         return found;
     }

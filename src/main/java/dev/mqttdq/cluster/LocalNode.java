@@ -7,6 +7,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** This instance, which is also the whole view where there are no peers. Any thread may ask; nothing here waits. */
 public final class LocalNode implements ClusterViews {
@@ -17,6 +18,7 @@ public final class LocalNode implements ClusterViews {
     private final InstantSource clock;
     private final Duration timeout;
     private final Instant started;
+    private volatile @Nullable ReplicaState replica;
 
     /** Its uptime counts from here. The view says that peers are waited for so long. */
     public LocalNode(String name, Supplier<List<BridgeSnapshot>> bridges, InstantSource clock, Duration timeout) {
@@ -39,7 +41,12 @@ public final class LocalNode implements ClusterViews {
     /** This instance alone. */
     public NodeView view() {
         long uptime = Duration.between(started, clock.instant()).toSeconds();
-        return new NodeView(name, instance, uptime, bridges.get());
+        return new NodeView(name, instance, uptime, bridges.get(), replica);
+    }
+
+    /** Includes this state in all later views. */
+    void publish(ReplicaState state) {
+        replica = state;
     }
 
     @Override

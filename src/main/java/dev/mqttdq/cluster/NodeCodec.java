@@ -64,7 +64,7 @@ public final class NodeCodec {
             JsonNode letter = JSON.readTree(text);
             JsonNode protocol = letter.path("protocol");
             if (!protocol.isIntegralNumber()) {
-                throw new PeerException("answered JSON that is no view of a node: is it another service?");
+                throw new PeerException("returned JSON that is not a node status: is it another service?");
             }
             if (protocol.asLong() != PROTOCOL) {
                 throw new PeerException("speaks version %s of the protocol between instances, this one version %d: "
@@ -75,7 +75,7 @@ public final class NodeCodec {
         } catch (InvalidNullException e) {
             throw new PeerException("answered a view with something missing");
         } catch (JacksonException e) {
-            throw new PeerException("answered what cannot be read: " + e.getOriginalMessage());
+            throw new PeerException("returned an unreadable response: " + e.getOriginalMessage());
         }
     }
 

@@ -1,9 +1,11 @@
 package dev.mqttdq.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.bridge.BridgeSnapshot;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one node said of itself.
@@ -12,12 +14,20 @@ import java.util.List;
  * @param instance which process it is: another one after each start, so that two with one name are told apart
  * @param uptimeSeconds how long the service runs there
  * @param bridges every configured bridge
+ * @param replica its state in a StatefulSet; null elsewhere and from older releases
  */
 public record NodeView(
         @JsonSetter(nulls = Nulls.FAIL) String node,
         @JsonSetter(nulls = Nulls.FAIL) String instance,
         long uptimeSeconds,
-        @JsonSetter(nulls = Nulls.FAIL) List<BridgeSnapshot> bridges) {
+        @JsonSetter(nulls = Nulls.FAIL) List<BridgeSnapshot> bridges,
+
+        @JsonSetter(nulls = Nulls.SET) @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+        ReplicaState replica) {
+
+    public NodeView(String node, String instance, long uptimeSeconds, List<BridgeSnapshot> bridges) {
+        this(node, instance, uptimeSeconds, bridges, null);
+    }
 
     public NodeView {
         bridges = List.copyOf(bridges);

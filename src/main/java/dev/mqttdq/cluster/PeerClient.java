@@ -81,7 +81,7 @@ final class PeerClient implements AutoCloseable {
         try {
             request = HttpRequest.newBuilder(access.uri(address, asked.path()));
         } catch (IllegalArgumentException e) {
-            return CompletableFuture.failedFuture(new PeerException("is no address for HTTP: " + e.getMessage()));
+            return CompletableFuture.failedFuture(new PeerException("is not a valid HTTP address: " + e.getMessage()));
         }
         request.method(asked.method(), HttpRequest.BodyPublishers.ofByteArray(asked.body()))
                 .header("Authorization", access.authorization())
@@ -112,18 +112,18 @@ final class PeerClient implements AutoCloseable {
             return "refused the secret (HTTP %d): all instances need the same mqtt-dq.cluster.secret".formatted(status);
         }
         if (status == 404) {
-            return "does not know " + NodeCodec.PATH + " (HTTP 404): is it another service, or another release?";
+            return "does not serve " + NodeCodec.PATH + " (HTTP 404): is it another service, or another release?";
         }
         if (status >= 300 && status < 400) {
-            return "answered with a redirect (HTTP %d), which is not followed".formatted(status);
+            return "returned a redirect (HTTP %d), which is not followed".formatted(status);
         }
         if (status != 200) {
-            return "answered HTTP " + status;
+            return "returned HTTP " + status;
         }
         String type = head.headers().firstValue("Content-Type").orElse("nothing");
         return type.startsWith("application/json")
                 ? null
-                : "answered " + type + " instead of JSON: is it another service?";
+                : "returned " + type + " instead of JSON: is it another service?";
     }
 
     @Override
@@ -145,7 +145,7 @@ final class PeerClient implements AutoCloseable {
          */
         AnswerBody(@Nullable String problem, long limit, String hint) {
             room = problem == null ? limit : -1;
-            refusal = new PeerException(problem == null ? "answered more than " + limit + " bytes" + hint : problem);
+            refusal = new PeerException(problem == null ? "returned more than " + limit + " bytes" + hint : problem);
         }
 
         @Override

@@ -32,7 +32,7 @@ final class PeerException extends RuntimeException {
                 return String.valueOf(cause.getMessage());
             }
             if (cause instanceof TimeoutException) {
-                return "did not answer within " + limit.toMillis() + " ms";
+                return "timed out after " + limit.toMillis() + " ms";
             }
             if (cause instanceof SSLException) {
                 return "TLS: " + deepest(cause);
@@ -40,11 +40,11 @@ final class PeerException extends RuntimeException {
             if (cause instanceof ConnectException) {
                 // The JDK's client loses what the system said of a refused connection.
                 return cause.getMessage() == null
-                        ? "refused the connection: nobody listens there"
+                        ? "refused the connection: check that it is running"
                         : "not connected: " + cause.getMessage();
             }
         }
-        return "broke off: " + deepest(failure);
+        return "request failed: " + deepest(failure);
     }
 
     private static boolean isUnresolved(Throwable cause) {

@@ -51,9 +51,10 @@ final class PeerViews implements ClusterViews {
     @Override
     public ClusterView current() {
         ClusterSettings cluster = settings.get();
-        return cluster.enabled()
+        ClusterView view = cluster.enabled()
                 ? roundUnderWay(cluster).join()
                 : new ClusterView(List.of(self.view()), List.of(), cluster.timeout());
+        return view.withRemovedReplicas();
     }
 
     private synchronized CompletableFuture<ClusterView> roundUnderWay(ClusterSettings cluster) {
@@ -106,7 +107,7 @@ final class PeerViews implements ClusterViews {
                 } else {
                     failed.add(new FailedNode(
                             address.toString(),
-                            "calls itself '%s' as another instance does: each needs its own mqtt-dq.node-name"
+                            "has the duplicate node name '%s': each needs its own mqtt-dq.node-name"
                                     .formatted(view.node())));
                 }
             } catch (CompletionException e) {

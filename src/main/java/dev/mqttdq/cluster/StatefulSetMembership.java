@@ -56,32 +56,32 @@ final class StatefulSetMembership implements Membership {
                             .get());
             return outlook(name.group(1), Integer.parseInt(name.group(2)), set);
         } catch (KubernetesClientException e) {
-            String reason = "the Kubernetes API does not tell whether StatefulSet %s keeps this pod: %s"
-                    .formatted(name.group(1), cause(e));
-            log.warn("{}: not draining; what is queued stays on the volume", reason);
+            String reason = "cannot read StatefulSet %s from the Kubernetes API: %s".formatted(name.group(1), cause(e));
+            log.warn("{}: not draining; the backlog stays on the volume", reason);
             return Outlook.stays(reason);
         }
     }
 
     private static String cause(KubernetesClientException failure) {
         return failure.getCode() > 0
-                ? "it answers " + failure.getCode()
+                ? "HTTP " + failure.getCode()
                 : NestedExceptionUtils.getMostSpecificCause(failure).toString();
     }
 
     private static Outlook outlook(String name, int ordinal, @Nullable StatefulSet set) {
         if (set == null || set.getMetadata().getDeletionTimestamp() != null) {
-            return Outlook.stays("StatefulSet %s is deleted: nobody takes over".formatted(name));
+            return Outlook.stays("StatefulSet %s is deleted: no replica takes over".formatted(name));
         }
         Integer replicas = set.getSpec().getReplicas();
         int wanted = replicas == null ? 1 : replicas;
         StatefulSetOrdinals ordinals = set.getSpec().getOrdinals();
         int first = ordinals == null || ordinals.getStart() == null ? 0 : ordinals.getStart();
         if (wanted == 0) {
-            return Outlook.stays("StatefulSet %s is scaled to 0: nobody takes over".formatted(name));
+            return Outlook.stays("StatefulSet %s is scaled to 0: no replica takes over".formatted(name));
         }
         return ordinal < first || ordinal >= first + wanted
-                ? Outlook.leaves("StatefulSet %s is to have %d replicas, without this one".formatted(name, wanted))
+                ? Outlook.leaves(
+                        "StatefulSet %s is scaled to %d replicas, which removes this pod".formatted(name, wanted))
                 : Outlook.stays("StatefulSet %s keeps this pod".formatted(name));
     }
 }

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -66,6 +67,11 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private final Set<LogId> ending = ConcurrentHashMap.newKeySet();
 
     private volatile Configuration followed;
+    /** Whether cluster mode is enabled in the last configuration that was applied completely. */
+    private volatile boolean clustered;
+    /** Why nothing may start; null if it may. */
+    private volatile @Nullable String standby;
+
     private volatile boolean draining;
     private volatile boolean running;
     /** Whether it runs and still takes changes. */
@@ -101,6 +107,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         loop = new EventLoop(kind.label() + "-manager", nanoTime);
         ends = new SessionEnds(sessions, new SessionRuntime(loop, network, InstantSource.system()));
         followed = configurations.current();
+        clustered = followed.cluster().enabled();
     }
 
     /** Has {@link #all} be what a new configuration says. On the manager's thread, as all that follows. */
@@ -150,7 +157,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         R running = one.running();
         if (running == null) {
             throw new StorageException(
-                    StorageException.Kind.CLOSED, "the " + kind.label() + " does not run: " + one.problem());
+                    StorageException.Kind.CLOSED, "the " + kind.label() + " is not running: " + one.problem());
         }
         return running;
     }
@@ -174,6 +181,44 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
     }
 
+    /** Opens nothing and connects to no broker until {@link #activate}. The first call must precede {@link #start}. */
+    public final void standBy(String reason) {
+        standby = reason;
+        execute(this::settle);
+    }
+
+    /** Ends the standby and starts everything. */
+    public final void activate() {
+        change(() -> {
+            standby = null;
+            all.values().forEach(Managed::renew);
+            settle();
+        });
+    }
+
+    /** Whether a configured broker holds a persistent session of this instance. */
+    public final boolean hasBrokerSessions() {
+        return followed.brokers().stream()
+                .anyMatch(broker -> !sessions.others(List.of(), broker.server()).isEmpty());
+    }
+
+    /** Whether cluster mode is active, and every shared subscription has been granted or has failed. */
+    public final boolean isSharing() {
+        return clustered && wanted().allMatch(Managed::hasTriedToSubscribe);
+    }
+
+    /** The number of dead letters of each running bridge or queue. */
+    public final Map<String, Long> deadLetterCounts() {
+        Map<String, Long> counts = new HashMap<>();
+        for (M one : all.values()) {
+            Running present = one.running();
+            if (present != null) {
+                counts.put(one.toString(), present.deadLetters().count());
+            }
+        }
+        return counts;
+    }
+
     private void begin() {
         if (hasWork()) {
             execute(this::follow);
@@ -195,6 +240,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         if (before != now) {
             follow(before, now);
         }
+        clustered = now.cluster().enabled();
         settle();
     }
 
@@ -204,6 +250,11 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             return;
         }
         all.values().forEach(one -> one.runsElsewhere(!ownership.isLocal(one.directory())));
+        String reason = standby;
+        if (reason != null) {
+            all.values().forEach(one -> one.failed(reason));
+            return;
+        }
         boolean tidied = tidy();
         if (configurations.isComplete()) {
             ends.endAllBut(clientIds(), followed.brokers());
@@ -284,10 +335,11 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         long seconds = times.retry().toSeconds();
         if (!(failure instanceof StorageException)) {
             if (one.failed(failure.toString())) {
-                log.error("{}: failed, which is a bug; tried again every {} s", one, seconds, failure);
+                log.error(
+                        "{}: failed unexpectedly; retrying every {} s. Please report this bug", one, seconds, failure);
             }
         } else if (one.failed(String.valueOf(failure.getMessage()))) {
-            log.error("{}: {}; tried again every {} s", one, failure.getMessage(), seconds);
+            log.error("{}: {}; retrying every {} s", one, failure.getMessage(), seconds);
         }
     }
 
@@ -359,7 +411,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         active = false;
         if (!hasRun(last, times.stop())) {
             log.warn(
-                    "not all ended within {} s; nothing stored is lost",
+                    "Some bridges or queues did not stop within {} s; their stored messages are safe",
                     times.stop().toSeconds());
         }
     }

@@ -207,10 +207,19 @@ public abstract class Managed<S, R extends Running> {
         return draining;
     }
 
+    final boolean hasTriedToSubscribe() {
+        R present = running;
+        if (present == null) {
+            return problem != null;
+        }
+        IngressState session = present.session();
+        return draining || session.subscribed() || session.problem() != null;
+    }
+
     final Remains remains() {
         R present = running;
         if (present == null) {
-            String why = problem == null || isOpening() ? "it is being started" : "it cannot start: " + problem;
+            String why = problem == null || isOpening() ? "it is starting" : "it cannot start: " + problem;
             return new Remains(name(), directory(), counted(), false, why);
         }
         IngressState session = present.session();

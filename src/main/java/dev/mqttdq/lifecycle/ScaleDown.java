@@ -55,7 +55,7 @@ public class ScaleDown implements AutoCloseable {
         if (!joins) {
             deadlineNanos = nanoTime.getAsLong() + deadline.toNanos();
             asked = true;
-            log.info("draining for scale-down, within {} s", deadline.toSeconds());
+            log.info("Drain started, with a timeout of {} s", deadline.toSeconds());
             watch.execute(this::look);
         }
         return report();
@@ -65,9 +65,9 @@ public class ScaleDown implements AutoCloseable {
         DrainReport now = report();
         switch (now.state()) {
             case DRAINING -> watch.schedule(LOOK, this::look);
-            case DRAINED -> log.info("drained: nothing remains on disk or at the local broker");
+            case DRAINED -> log.info("Drain complete: nothing remains on disk or at the local broker");
             case EXPIRED -> now.all().filter(part -> !part.drained()).forEach(ScaleDown::warn);
-            case SERVING -> log.info("draining ended, since all bridges were resumed");
+            case SERVING -> log.info("Drain cancelled: all bridges were resumed");
         }
     }
 

@@ -131,6 +131,11 @@ final class HttpPeer implements AutoCloseable {
             try {
                 Socket socket = server.accept();
                 sockets.add(socket);
+                // A blocked accept can still return a connection after close.
+                if (server.isClosed()) {
+                    socket.close();
+                    return;
+                }
                 daemon(() -> serve(socket)).start();
             } catch (IOException e) {
                 // Closed by the test.

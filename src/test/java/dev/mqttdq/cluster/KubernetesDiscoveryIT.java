@@ -51,7 +51,7 @@ class KubernetesDiscoveryIT {
             try (KubernetesClient client = server.createClient()) {
                 assertThatThrownBy(() -> peers.addresses().join())
                         .hasRootCauseInstanceOf(PeerException.class)
-                        .hasMessageContaining("knows no instance");
+                        .hasMessageContaining("found no instance");
 
                 putService(client);
                 await("the watch")

@@ -114,7 +114,7 @@ class PeerViewsTest {
 
         assertFailed(
                 other.address().toString(),
-                "calls itself 'node-a' as another instance does: each needs its own mqtt-dq.node-name");
+                "has the duplicate node name 'node-a': each needs its own mqtt-dq.node-name");
         assertThat(views.current().bridge("a"))
                 .hasValueSatisfying(bridge -> assertThat(bridge.enqueue()).isEqualTo(10));
     }
@@ -150,7 +150,7 @@ class PeerViewsTest {
         ServerAddress nobody = new ServerAddress("127.0.0.1", Ports.free());
         listedAt(PATIENT, nobody);
 
-        assertFailed(nobody.toString(), "refused the connection: nobody listens there");
+        assertFailed(nobody.toString(), "refused the connection: check that it is running");
     }
 
     @Test
@@ -166,7 +166,7 @@ class PeerViewsTest {
 
         assertThat(views.current().failed())
                 .singleElement()
-                .satisfies(failed -> assertThat(failed.reason()).startsWith("is no address for HTTP: "));
+                .satisfies(failed -> assertThat(failed.reason()).startsWith("is not a valid HTTP address: "));
     }
 
     @Test
@@ -180,7 +180,7 @@ class PeerViewsTest {
 
         assertThat(view.responded()).extracting(NodeView::node).containsExactly("node-a", "node-b");
         assertThat(view.failed())
-                .containsExactly(new FailedNode(silent.address().toString(), "did not answer within 285 ms"));
+                .containsExactly(new FailedNode(silent.address().toString(), "timed out after 285 ms"));
         assertThat(view.bridge("a")).hasValueSatisfying(bridge -> {
             assertThat(bridge.status()).isEqualTo(BridgeStatus.PARTIAL);
             assertThat(bridge.statusReason()).isEqualTo("Cluster aggregation is partial");
@@ -193,7 +193,7 @@ class PeerViewsTest {
         listed(SHORT, slow);
 
         await("it begins to answer").until(() -> {
-            assertFailed(slow.address().toString(), "did not answer within 285 ms");
+            assertFailed(slow.address().toString(), "timed out after 285 ms");
             return !slow.requests().isEmpty();
         });
         await("its connections are closed")
@@ -205,7 +205,7 @@ class PeerViewsTest {
         HttpPeer endless = peer(HttpPeer.endless("200 OK"));
         listed(PATIENT, endless);
 
-        assertFailed(endless.address().toString(), "answered more than 16777216 bytes: is it another service?");
+        assertFailed(endless.address().toString(), "returned more than 16777216 bytes: is it another service?");
         await("its connection is closed").until(() -> endless.abandoned() == 1);
     }
 
@@ -214,7 +214,7 @@ class PeerViewsTest {
         HttpPeer failing = peer(HttpPeer.endless("500 Internal Server Error"));
         listed(PATIENT, failing);
 
-        assertFailed(failing.address().toString(), "answered HTTP 500");
+        assertFailed(failing.address().toString(), "returned HTTP 500");
         await("its connection is closed").until(() -> failing.abandoned() == 1);
     }
 
@@ -229,14 +229,14 @@ class PeerViewsTest {
     void saysThatThereIsAnotherService() {
         assertAnswerFails(
                 HttpPeer.answering("404 Not Found", "text/html", "<p>nothing</p>"),
-                "does not know /api/v5/plugin_api/emqx_bridge_mqtt_dq/node (HTTP 404): is it another service, or"
+                "does not serve /api/v5/plugin_api/emqx_bridge_mqtt_dq/node (HTTP 404): is it another service, or"
                         + " another release?");
         assertAnswerFails(
                 HttpPeer.answering("200 OK", "text/html", "<p>welcome</p>"),
-                "answered text/html instead of JSON: is it another service?");
+                "returned text/html instead of JSON: is it another service?");
         assertAnswerFails(
                 HttpPeer.answering("{\"hello\":\"world\"}"),
-                "answered JSON that is no view of a node: is it another service?");
+                "returned JSON that is not a node status: is it another service?");
     }
 
     @Test
@@ -247,7 +247,7 @@ class PeerViewsTest {
                         out,
                         HttpPeer.head("302 Found", "application/json") + "Location: http://" + target.address()
                                 + NodeCodec.PATH + "\r\nContent-Length: 0\r\n\r\n")),
-                "answered with a redirect (HTTP 302), which is not followed");
+                "returned a redirect (HTTP 302), which is not followed");
 
         assertThat(target.requests()).isEmpty();
     }
@@ -257,7 +257,7 @@ class PeerViewsTest {
         listed(PATIENT, peer(HttpPeer.answering("{\"protocol\": 2, \"view\": {\"node\": \"b\"")));
         assertThat(views.current().failed())
                 .singleElement()
-                .satisfies(failed -> assertThat(failed.reason()).startsWith("answered what cannot be read: "));
+                .satisfies(failed -> assertThat(failed.reason()).startsWith("returned an unreadable response: "));
 
         listed(PATIENT, peer(HttpPeer.answering("{\"protocol\": 2, \"view\": {\"node\": \"b\"}}")));
         assertThat(views.current().failed())
@@ -284,7 +284,7 @@ class PeerViewsTest {
 
         assertThat(views.current().failed())
                 .singleElement()
-                .satisfies(failed -> assertThat(failed.reason()).startsWith("broke off: "));
+                .satisfies(failed -> assertThat(failed.reason()).startsWith("request failed: "));
     }
 
     @Test
@@ -339,7 +339,7 @@ class PeerViewsTest {
     @Test
     void isNotCompleteWhereNobodyKnowsWhoThereIs() {
         listedAt(PATIENT);
-        String reason = "the discovery client knows no instance of this service, and mqtt-dq.cluster.peers is empty";
+        String reason = "the discovery client found no instance of this service, and mqtt-dq.cluster.peers is empty";
         assertFailed("mqtt-dq", reason);
 
         discovery.set(new FakeDiscovery(List::of));
@@ -360,8 +360,8 @@ class PeerViewsTest {
         listedAt(SHORT);
         discovery.set(hanging);
 
-        assertFailed("mqtt-dq", "did not answer within 285 ms");
-        assertFailed("mqtt-dq", "did not answer within 285 ms");
+        assertFailed("mqtt-dq", "timed out after 285 ms");
+        assertFailed("mqtt-dq", "timed out after 285 ms");
         CompletableFuture<?> answer = discovered.addresses();
         done.countDown();
         assertThat(answer).failsWithin(PATIENT);

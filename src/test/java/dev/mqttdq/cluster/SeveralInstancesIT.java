@@ -123,7 +123,7 @@ class SeveralInstancesIT {
                 JsonNode stats = nodes.get(0).json("/stats");
                 assertThat(stats.at("/cluster").toString())
                         .isEqualTo("{\"complete\":false,\"responded_nodes\":[\"node-0\",\"node-1\"],\"failed_nodes\":"
-                                + "[{\"node\":\"node-2\",\"reason\":\"did not answer within 4750 ms\"}],"
+                                + "[{\"node\":\"node-2\",\"reason\":\"timed out after 4750 ms\"}],"
                                 + "\"timeout_ms\":5000}");
                 assertThat(stats.at("/bridges/0/status").stringValue()).isEqualTo("partial");
             });
@@ -138,7 +138,7 @@ class SeveralInstancesIT {
     void oneThatIsKilledOrHasAnotherSecretIsNamedAndBackWhenItStartsAgain() {
         nodes.get(2).kill();
         try {
-            awaitFailure("refused the connection: nobody listens there");
+            awaitFailure("refused the connection: check that it is running");
             nodes.set(
                     2,
                     builders.get(2)

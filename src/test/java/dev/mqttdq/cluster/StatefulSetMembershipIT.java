@@ -68,12 +68,14 @@ class StatefulSetMembershipIT {
                         .endMetadata()
                         .build());
 
-        assertThat(outlook("mqtt-dq-2")).isEqualTo(Outlook.stays("StatefulSet mqtt-dq is deleted: nobody takes over"));
+        assertThat(outlook("mqtt-dq-2"))
+                .isEqualTo(Outlook.stays("StatefulSet mqtt-dq is deleted: no replica takes over"));
     }
 
     @Test
     void staysWhereTheStatefulSetIsGone() {
-        assertThat(outlook("mqtt-dq-2")).isEqualTo(Outlook.stays("StatefulSet mqtt-dq is deleted: nobody takes over"));
+        assertThat(outlook("mqtt-dq-2"))
+                .isEqualTo(Outlook.stays("StatefulSet mqtt-dq is deleted: no replica takes over"));
     }
 
     @ParameterizedTest
@@ -82,7 +84,7 @@ class StatefulSetMembershipIT {
         answer(status, "");
 
         assertThat(outlook("mqtt-dq-2").leaving()).isFalse();
-        assertThat(outlook("mqtt-dq-2").reason()).endsWith("it answers " + status);
+        assertThat(outlook("mqtt-dq-2").reason()).endsWith("HTTP " + status);
     }
 
     @Test

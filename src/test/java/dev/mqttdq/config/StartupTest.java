@@ -35,8 +35,8 @@ class StartupTest {
 
         assertThat(output)
                 .contains(
-                        "The configuration was refused:",
-                        "  - local.proto_ver: must be v4 or v5, not 'v7'",
+                        "Fix the problems above.",
+                        "  - local.proto_ver: must be auto, v4 or v5, not 'v7'",
                         "  - bridges.a.pool_size: must be an integer of at least 1, not '0'",
                         "  - bridges.a.remote: is required",
                         "  - remotes.r.pasword: unknown key, the nearest known one is 'password'",

@@ -63,7 +63,7 @@ class ImageIT {
         } finally {
             service.destroyForcibly();
         }
-        assertThat(log).content().contains("page and REST on port", "not leaving: not in Kubernetes");
+        assertThat(log).content().contains("Web UI and REST API", "not leaving: not in Kubernetes");
     }
 
     /** Something that runs in the container, as the image's user. */

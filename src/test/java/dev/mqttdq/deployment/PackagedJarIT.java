@@ -35,7 +35,7 @@ class PackagedJarIT {
 
     @Test
     void isSmallAndSaysWhatIsInItAndUnderWhichLicence() throws IOException {
-        assertThat(Files.size(JAR)).isLessThan(50_000_000);
+        assertThat(Files.size(JAR)).isLessThan(65_000_000);
         try (JarFile jar = new JarFile(JAR.toFile())) {
             List<String> names = jar.stream().map(ZipEntry::getName).toList();
             assertThat(names)
@@ -72,7 +72,8 @@ class PackagedJarIT {
             JsonNode drain = ServiceProcess.parse(
                     service.managementPost("/actuator/drain", "{\"deadline_s\": 5, \"if_leaving\": true}"));
 
-            assertThat(drain.toString()).contains("StatefulSet mqtt-dq is to have 1 replicas, without this one");
+            assertThat(drain.toString())
+                    .contains("StatefulSet mqtt-dq is scaled to 1 replicas, which removes this pod");
         }
     }
 

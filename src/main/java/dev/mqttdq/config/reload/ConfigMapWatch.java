@@ -105,7 +105,10 @@ final class ConfigMapWatch implements SmartLifecycle {
                 events.send(client, current.getMetadata());
             }
             if (watch == null && running) {
-                watch = client.configMaps().withName(name).watch(new Notifications());
+                // Without the version of a list, the API server needs an etcd feature that older clusters lack.
+                var selected = client.configMaps().withField("metadata.name", name);
+                String version = selected.list().getMetadata().getResourceVersion();
+                watch = selected.withResourceVersion(version).watch(new Notifications());
             }
             logFailure("");
         } catch (KubernetesClientException e) {
@@ -179,6 +182,7 @@ final class ConfigMapWatch implements SmartLifecycle {
 
         @Override
         public void eventReceived(Action action, ConfigMap version) {
+            log.debug("Watch event {} for ConfigMap {}", action, name);
             // If the queue is full, a read is already pending.
             if (notified.offer(version)) {
                 loop.execute(ConfigMapWatch.this::synchronize);

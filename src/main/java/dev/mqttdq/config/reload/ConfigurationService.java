@@ -159,7 +159,7 @@ public final class ConfigurationService implements AutoCloseable {
         thread.shutdown();
         try {
             if (!thread.awaitTermination(CLOSE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-                log.warn("a change of the configuration is still under way after {}", CLOSE_TIMEOUT);
+                log.warn("A configuration reload is still running after {}; shutting down anyway", CLOSE_TIMEOUT);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -229,7 +229,7 @@ public final class ConfigurationService implements AutoCloseable {
             return reload;
         } catch (InvalidConfigurationException e) {
             log.error(
-                    "configuration rejected, generation {} stays in force:\n{}",
+                    "Configuration rejected; generation {} stays active. Fix these problems:\n{}",
                     state.generation(),
                     Problem.lines(e.problems()));
             return ended(now, Reload.Outcome.REJECTED, e.problems());
@@ -254,14 +254,14 @@ public final class ConfigurationService implements AutoCloseable {
                 List<Problem> waiting = listener.notInEffect(diff);
                 if (!waiting.isEmpty()) {
                     log.error(
-                            "configuration generation {}: not yet in effect:\n{}",
+                            "Configuration generation {} is not fully applied; retrying:\n{}",
                             state.generation(),
                             Problem.lines(waiting));
                     failures.addAll(waiting);
                 }
             } catch (RuntimeException | Error e) {
-                log.error("configuration generation {} could not be put into effect", state.generation(), e);
-                failures.add(new Problem("configuration", null, "could not be put into effect: " + e));
+                log.error("Cannot apply configuration generation {}", state.generation(), e);
+                failures.add(new Problem("configuration", null, "could not be applied: " + e));
             }
         }
         return failures.isEmpty() ? state.lastReload() : ended(now, Reload.Outcome.FAILED, List.copyOf(failures));
@@ -287,7 +287,7 @@ public final class ConfigurationService implements AutoCloseable {
         try {
             reload.run();
         } catch (RuntimeException | Error e) {
-            log.error("configuration could not be reloaded, generation {} stays in force", state.generation(), e);
+            log.error("Cannot reload the configuration; generation {} stays active", state.generation(), e);
             // Only its name: the message may quote the file.
             String name = e.getClass().getName();
             Problem problem = new Problem("configuration", null, "could not be reloaded: " + name);
@@ -314,7 +314,7 @@ public final class ConfigurationService implements AutoCloseable {
     void checkNext(Map<String, Object> next) {
         if (next.isEmpty() && !fileInForce.isEmpty()) {
             throw new InvalidConfigurationException(List.of(new Problem(
-                    "bridges", null, "must be written out where nothing else is, if only as 'bridges {}'")));
+                    "bridges", null, "is missing and the file is empty; write 'bridges {}' to remove all bridges")));
         }
     }
 

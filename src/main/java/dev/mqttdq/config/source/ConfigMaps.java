@@ -45,8 +45,8 @@ public final class ConfigMaps {
         if (in(environment).anyMatch(configMap -> !configMap.isEmpty())) {
             seen = true;
         } else if (seen) {
-            throw new InvalidConfigurationException(List.of(new Problem(
-                    "ConfigMap", null, "is gone, empty or cannot be read; what it said last stays in force")));
+            throw new InvalidConfigurationException(List.of(
+                    new Problem("ConfigMap", null, "is deleted, empty or unreadable; its last content stays active")));
         }
     }
 

@@ -97,7 +97,7 @@ public final class KubernetesWatch implements SmartLifecycle {
         if (trouble.isEmpty()) {
             log.info("watching ConfigMaps through the Kubernetes API");
         } else {
-            log.warn("ConfigMaps cannot be watched, tried again every {} s: {}", LOOK_EVERY.toSeconds(), trouble);
+            log.warn("ConfigMaps cannot be watched; retrying every {} s: {}", LOOK_EVERY.toSeconds(), trouble);
         }
     }
 
