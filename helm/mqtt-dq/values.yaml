@@ -1,40 +1,41 @@
+# For the condition of a parent chart's dependency. This chart ignores it.
+enabled: true
+
 image:
   repository: mqtt-dq
-  # The chart's appVersion where empty.
+  # Defaults to the chart's appVersion.
   tag: ""
-  # Such as sha256:…, which names exactly one image; the tag does not count then.
+  # Image digest (sha256:…). Overrides the tag.
   digest: ""
   pullPolicy: IfNotPresent
-# Secrets with the login to a private registry.
+# Secrets with credentials for a private registry.
 imagePullSecrets: []
 
-# Replaces the chart's name in the names of the resources.
+# Replaces the chart name in resource names.
 nameOverride: ""
-# Replaces the release's and the chart's name in them.
+# Replaces the full name (release and chart name) in resource names.
 fullnameOverride: ""
+# Labels added to every object and pod.
+commonLabels: {}
 
-# Each replica keeps its own queue on its own volume. More than one share the messages of the local broker, each of which
-# goes to one of them; they need a login. 0 stops the service. A replica less leaves its volume behind.
+# Each replica has its own volume, which remains after a scale-down. More than one replica requires shared subscriptions
+# at the broker and the login Secret. 0 stops the service.
 replicaCount: 1
 
 cluster:
-  # Has a single replica subscribe like one of several, so that the second one does not restart the first. More than one
-  # replica always do.
+  # Uses shared subscriptions with a single replica too, so that scaling does not reconnect the bridges.
   enabled: false
-  # Name of the shared subscription at the local broker. The full name where empty.
+  # Group name of the shared subscriptions. Defaults to the full name.
   shareGroup: ""
 
-# What a replica does that leaves, because replicaCount became less: it takes no more messages, and sends what it has queued.
+# On scale-down, a removed replica unsubscribes and delivers its backlog before it exits.
 drain:
   enabled: true
-  # How the image starts its program, here with little memory. In an image made by jib, "-cp", "@/app/jib-classpath-file" and
-  # "dev.mqttdq.MqttDqApplication" stand for the last two.
-  command: [java, -Xmx32m, "-XX:TieredStopAtLevel=1", -jar, mqtt-dq.jar]
-  # How long it may take, in seconds. What is left then stays on the volume, and goes on when the replica comes back.
+  # Drain timeout. Remaining messages stay on the volume until the replica returns.
   deadlineSeconds: 60
 
-# The configuration file, in HOCON. A change of it is applied while the service runs; nothing restarts.
-# A value that is wholly "${EMQXDQ_NAME}" is taken from a key EMQXDQ_NAME of the Secret named below.
+# The configuration file, in HOCON. Changes apply without a restart. The value "${EMQXDQ_NAME}" is read from the key
+# EMQXDQ_NAME of the Secret in secrets.environment.
 config: |
   local {
     server = "mosquitto:1883"
@@ -64,53 +65,58 @@ config: |
   #   }
   # }
 
-# Spring properties, as the key application.yaml of the same ConfigMap. They win over the file, field by field; those below
-# mqtt-dq.bridges, remotes and local are applied at once, as the Kubernetes API tells of the change.
+# Spring properties, stored as application.yaml in the same ConfigMap. They override config field by field. Log levels
+# and the settings that config can hold are hot-reloaded; other properties require a restart.
 application: {}
 
-# Message queues. Which there are, and who may consume them, says config.
+configCheck:
+  # Validates the configuration in a pre-install and pre-upgrade Job. Disable it for an image that is older than the
+  # chart.
+  enabled: true
+
+# Message queues. Declare queues, users and ACL rules in config.
 queues:
-  # Where MQTT clients consume them.
+  # The MQTT port for queue consumers.
   listener:
-    # Opens the port and makes the Service. Otherwise messages are collected, and nobody can fetch them.
+    # Opens the port and creates its Service. If false, queues store messages but cannot be consumed.
     enabled: false
-    # Of the pods and of the Service.
+    # Port of the pods and the Service.
     port: 1884
     tls:
-      # Secret with tls.crt and tls.key, as cert-manager makes them. A renewed certificate is used from the next connection on.
-      # Without TLS where empty.
+      # Secret with tls.crt and tls.key. New connections use a renewed certificate. Empty disables TLS.
       secretName: ""
     service:
       type: ClusterIP
       annotations: {}
-      # Cluster or Local, where the type is not ClusterIP.
+      # Cluster or Local, if the type is not ClusterIP.
       externalTrafficPolicy: ""
 
-# Names of Secrets. One that does not exist is no error, but for that of the listener's TLS.
+# Names of Secrets. Pods also start if these do not exist.
 secrets:
-  # Keys username and password: the login to the API. Without it the service makes a password up at each start and logs
-  # it once. The full name with -login where empty. More than one replica want it named here, or generated; its key cluster
-  # is a secret with which they ask each other for their status, and nothing else.
+  # Secret with the API credentials (keys username and password) and the cluster secret (key cluster). The cluster
+  # secret allows reading status and consuming, creating and deleting queues. Defaults to the full name plus -login.
+  # Without it, the service logs a generated password at each start.
   login: ""
-  # Makes that Secret, with a random password and secret that stay over upgrades. Not for tools that only render the chart, such as
-  # Argo CD: for them it would be a new one each time.
+  # Creates the login Secret with random values and keeps them across upgrades. Do not use it with tools that only
+  # render the chart, such as Argo CD: each rendering would generate new values.
   generateLogin: false
-  # Keys EMQXDQ_...: what the configuration refers to, such as passwords and the hashes of consumers' ones. The full name with -environment where empty.
+  # Secret with the EMQXDQ_... keys that the configuration refers to. Defaults to the full name plus -environment.
   environment: ""
-  # Gives both to the service as files instead of variables, which more people and programs get to see.
+  # Mounts both Secrets as files instead of exposing them as environment variables.
   asFiles: false
 
-# The disk of each replica.
+# The volume of each replica. An upgrade that changes these values is refused.
 persistence:
-  # Room for buffer_pool_size * (max_total_bytes + seg_bytes) of every bridge, and for what the message queues hold. A volume that exists keeps its size; see "Resize the volume" in docs/operations.md.
+  # Allow buffer_pool_size * (max_total_bytes + seg_bytes) for each bridge, plus the message queues. To change it, see
+  # docs/install/kubernetes.md#resize-the-volumes
   size: 10Gi
-  # The cluster's default where empty.
+  # Defaults to the cluster's default StorageClass.
   storageClassName: ""
   accessModes:
     - ReadWriteOnce
   annotations: {}
 
-# The REST API and the page, on port 8080.
+# The REST API and web UI, on port 8080.
 service:
   type: ClusterIP
   annotations: {}
@@ -118,28 +124,24 @@ service:
 # The account of the pod.
 serviceAccount:
   create: true
-  # The full name of the release where empty.
+  # Defaults to the full name.
   name: ""
   annotations: {}
 rbac:
-  # Lets the service read and watch its own ConfigMap and, for the drain, read its own StatefulSet; nothing else.
-  # Without it the mounted file of bridges is followed all the same, a change of replicaCount wants a restart of the pods,
-  # and none of them drains.
+  # Allows the service to watch its ConfigMap, read its StatefulSet and create Events. Without these permissions,
+  # configuration changes wait for the kubelet and removed replicas do not drain.
   create: true
 
-# How long a start may take before it is given up, in seconds. Opening a large backlog after a crash takes a while on a slow
-# disk, and ending it would only make it begin again.
+# Timeout of the startup probe. Recovering a large backlog after a crash can take minutes on a slow disk.
 startupTimeoutSeconds: 1800
 
-# Time for messages in flight to be acknowledged and for the stores to be closed, in seconds. With that of the drain it makes
-# terminationGracePeriodSeconds.
+# Time to settle in-flight messages and close the store. terminationGracePeriodSeconds is this plus the drain timeout.
 shutdownTimeoutSeconds: 60
 
-# Options of the Java virtual machine; the drain command has them too, so nothing that opens a port. That it ends when it is out
-# of memory is always said. These give back what a start has taken and an idle service does not need.
+# JVM options; -XX:+ExitOnOutOfMemoryError is always added. The defaults return unused memory to the operating system.
 jvmOptions: "-XX:MaxRAMPercentage=60 -XX:+UseSerialGC -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 -XX:+IgnoreUnrecognizedVMOptions -XX:TrimNativeHeapInterval=10000"
 
-# Requests and limits of the container. About 5 MB for each partition in use come on top of what the service itself needs.
+# Container resources. Add about 5 MB of memory for each partition in use.
 resources:
   requests:
     cpu: 250m
@@ -147,7 +149,7 @@ resources:
   limits:
     memory: 512Mi
 
-# The Restricted profile of the Pod Security Standards. The user is that of the image.
+# Meets the Restricted Pod Security Standard. The user ID matches the image.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001
@@ -156,7 +158,7 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile:
     type: RuntimeDefault
-# The same profile for the container, which writes to its volume and /tmp only.
+# The container writes only to /data and /tmp.
 containerSecurityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
@@ -166,21 +168,20 @@ containerSecurityContext:
 
 podDisruptionBudget:
   enabled: true
-  # How many pods may be away at once because nodes are emptied. 0 makes that wait for you. One that is not ready keeps no
-  # node from being emptied.
+  # Maximum number of pods evicted at a time. 0 blocks node drains. Unready pods can always be evicted.
   maxUnavailable: 1
 
-# Who may connect to the pods: the peers named here, as in a NetworkPolicy, and nobody else. Replicas may always ask each other.
-# For everybody inside of the cluster, name "namespaceSelector: {}".
+# Allows ingress only from the listed NetworkPolicy peers and between replicas. An empty list allows none;
+# "namespaceSelector: {}" allows the whole cluster.
 networkPolicy:
   enabled: false
-  # Peers that may use the REST API and the page.
+  # Peers that may use the REST API and web UI.
   apiFrom: []
   # Peers that may read health and metrics.
   managementFrom: []
   # Peers that may consume message queues.
   queuesFrom: []
-  # Egress rules as in a NetworkPolicy: DNS, the brokers, the Kubernetes API. An empty list restricts nothing.
+  # NetworkPolicy egress rules; include DNS, the brokers and the Kubernetes API. An empty list allows all egress.
   egress: []
 
 # For the Prometheus operator.
@@ -196,45 +197,47 @@ prometheusRule:
   # Labels by which your Prometheus selects it.
   labels: {}
 
-# The dashboard of grafana/dashboard.json as a ConfigMap, for the side-car of the Grafana chart.
+# grafana/dashboard.json as a ConfigMap, for the sidecar of the Grafana chart.
 dashboard:
   enabled: false
-  # Labels by which the side-car selects it.
+  # Labels by which the sidecar selects it.
   labels:
     grafana_dashboard: "1"
   annotations: {}
 
-# What "helm test" runs: it asks for readiness and, with a login Secret, for the status, which all replicas must answer.
+# "helm test" checks that every replica is ready and accepted its configuration and, given a login Secret, that the
+# cluster is complete.
 tests:
-  # An image with sh, wget and base64.
+  # An image with sh, wget, grep, tr and base64.
   image: busybox:1.37
 
 # Annotations of the StatefulSet.
 annotations: {}
 # Annotations of the pod.
 podAnnotations: {}
-# Labels of the pod, beside the chart's own.
+# Additional pod labels.
 podLabels: {}
-# Which nodes may run the pod.
+# Node selector of the pods.
 nodeSelector: {}
-# The same in the long form, and which pods to be near to, such as the broker's. Several replicas prefer nodes of their own,
-# unless it has a podAntiAffinity.
+# Replicas prefer separate nodes unless this contains a podAntiAffinity.
 affinity: {}
 tolerations: []
 # How replicas spread over nodes and zones.
 topologySpreadConstraints: []
 priorityClassName: ""
-# More arguments, such as --logging.structured.format.console=ecs.
+# Additional arguments, such as --logging.structured.format.console=ecs.
 extraArgs: []
-# More environment variables.
+# Additional environment variables.
 extraEnv: []
-# More Secrets and ConfigMaps to take variables from.
+# Additional Secrets and ConfigMaps with environment variables.
 extraEnvFrom: []
-# More volumes, such as TLS files from a Secret.
+# Additional volumes, such as TLS files from a Secret.
 extraVolumes: []
-# Where to mount them. Not by subPath: such a file would never change.
+# Additional mounts. Avoid subPath: the kubelet does not update such files.
 extraVolumeMounts: []
 # Containers that run before the service.
 initContainers: []
-# Containers beside the service.
+# Sidecar containers.
 extraContainers: []
+# Additional manifests, one per entry, as objects or strings. They are rendered as templates.
+extraObjects: []

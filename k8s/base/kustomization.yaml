@@ -1,4 +1,4 @@
-# A base: kubectl apply -k k8s/base, or an overlay like ../overlays/example. It says what the Helm chart says by default.
+# The chart's default rendering, without hooks. Use it from an overlay such as ../overlays/example, which creates the namespace.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: mqtt-dq

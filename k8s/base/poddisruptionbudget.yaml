@@ -5,10 +5,10 @@ metadata:
   labels:
     app.kubernetes.io/name: mqtt-dq
     app.kubernetes.io/instance: mqtt-dq
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: 0.1.0-SNAPSHOT
 spec:
   maxUnavailable: 1
-  # Out of memory, or with a large backlog to open: it comes back on another node just as well.
+  # An unready pod must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

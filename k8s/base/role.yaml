@@ -5,14 +5,17 @@ metadata:
   labels:
     app.kubernetes.io/name: mqtt-dq
     app.kubernetes.io/instance: mqtt-dq
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: 0.1.0-SNAPSHOT
 rules:
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [mqtt-dq]
     verbs: [get, list, watch]
-  # Whether a pod that stops is one replica less or only restarts.
+  # To distinguish a scale-down from a restart.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [mqtt-dq]
     verbs: [get]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]

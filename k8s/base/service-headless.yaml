@@ -1,5 +1,4 @@
-# A stable name for each replica, ready or not: for scraping its metrics, for replicas that look for each other, and for
-# consumers of message queues.
+# A stable DNS name for each replica, ready or not. Used for metrics scraping and between peers.
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: mqtt-dq
     app.kubernetes.io/instance: mqtt-dq
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: 0.1.0-SNAPSHOT
 spec:
   type: ClusterIP
   clusterIP: None

@@ -5,7 +5,7 @@ metadata:
   labels:
     app.kubernetes.io/name: mqtt-dq
     app.kubernetes.io/instance: mqtt-dq
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: 0.1.0-SNAPSHOT
 spec:
   replicas: 1
   serviceName: mqtt-dq-headless
@@ -17,11 +17,11 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: mqtt-dq
         app.kubernetes.io/instance: mqtt-dq
+        app.kubernetes.io/name: mqtt-dq
     spec:
       serviceAccountName: mqtt-dq
-      # No variables named after other services: ours begin with the same letters.
+      # Service link variables would collide with MQTT_DQ_* settings.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 120
       securityContext:
@@ -61,7 +61,26 @@ spec:
                   name: mqtt-dq-login
                   key: password
                   optional: true
-            # Always said, since it would open by itself as soon as there is a queue.
+            - name: MQTT_DQ_CLUSTER_SECRET
+              valueFrom:
+                secretKeyRef:
+                  name: mqtt-dq-login
+                  key: cluster
+                  optional: true
+            - name: MQTT_DQ_CLUSTER_SHARE_GROUP
+              value: "mqtt-dq"
+            - name: MQTT_DQ_KUBERNETES_CONFIG_MAP
+              value: mqtt-dq
+            - name: MQTT_DQ_KUBERNETES_STATEFUL_SET
+              value: "true"
+            - name: MQTT_DQ_KUBERNETES_DRAIN_TIMEOUT
+              value: 60s
+            # The service reads both keys of the ConfigMap itself, including the peer list.
+            - name: SPRING_CLOUD_KUBERNETES_CONFIG_ENABLED
+              value: "false"
+            - name: SPRING_CLOUD_KUBERNETES_DISCOVERY_ENABLED
+              value: "false"
+            # Always set: by default the port opens as soon as a queue exists.
             - name: MQTT_DQ_QUEUES_LISTENER_ENABLED
               value: "false"
           envFrom:
@@ -73,20 +92,7 @@ spec:
               containerPort: 8080
             - name: management
               containerPort: 8081
-          lifecycle:
-            preStop:
-              exec:
-                # The program of the image once more, small beside the service.
-                command:
-                  - java
-                  - -Xmx32m
-                  - -XX:TieredStopAtLevel=1
-                  - -jar
-                  - mqtt-dq.jar
-                  - drain
-                  - --if-leaving
-                  - --deadline=60
-          # A large backlog takes a while to open after a crash; nobody should end it meanwhile.
+          # Recovering a large backlog after a crash can take minutes.
           startupProbe:
             httpGet:
               path: /actuator/health/liveness
@@ -121,7 +127,7 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
-            # The whole directory: a single file mounted by subPath would never change.
+            # The whole directory: the kubelet does not update subPath mounts.
             - name: config
               mountPath: /config
               readOnly: true
@@ -134,6 +140,16 @@ spec:
         - name: tmp
           emptyDir:
             sizeLimit: 64Mi
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/instance: mqtt-dq
+                  app.kubernetes.io/name: mqtt-dq
+              topologyKey: kubernetes.io/hostname
+            weight: 100
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -2,7 +2,7 @@
 {{- default .Chart.Name .Values.nameOverride | trunc 50 | trimSuffix "-" }}
 {{- end }}
 
-{{/* Short enough for the pods' names and the labels made of it. */}}
+{{/* Truncated, so that pod names and the labels derived from them stay valid. */}}
 {{- define "mqtt-dq.fullname" -}}
 {{- if .Values.fullnameOverride }}
 {{- .Values.fullnameOverride | trunc 50 | trimSuffix "-" }}
@@ -18,16 +18,16 @@ app.kubernetes.io/name: {{ include "mqtt-dq.name" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{/* Of the pod that tests a release: no Service may select it. */}}
+{{/* Labels of the test pod, which no Service may select. */}}
 {{- define "mqtt-dq.testLabels" -}}
 app.kubernetes.io/name: {{ include "mqtt-dq.name" . }}-test
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
 {{- define "mqtt-dq.commonLabels" -}}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimSuffix "-" }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- $chart := printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimSuffix "-" }}
+{{- $own := dict "helm.sh/chart" $chart "app.kubernetes.io/version" .Chart.AppVersion "app.kubernetes.io/managed-by" .Release.Service }}
+{{- omit (merge $own (.Values.commonLabels | default dict)) "app.kubernetes.io/name" "app.kubernetes.io/instance" | toYaml }}
 {{- end }}
 
 {{- define "mqtt-dq.labels" -}}
@@ -62,10 +62,10 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
-{{/* Several replicas on one node would go down together. */}}
+{{/* Spreads replicas over nodes. Also set for one replica, so that scaling does not change the pod template. */}}
 {{- define "mqtt-dq.affinity" -}}
 {{- $affinity := deepCopy .Values.affinity }}
-{{- if and (include "mqtt-dq.clustered" .) (not (hasKey $affinity "podAntiAffinity")) }}
+{{- if not (hasKey $affinity "podAntiAffinity") }}
 {{- $others := dict "labelSelector" (dict "matchLabels" (include "mqtt-dq.selectorLabels" . | fromYaml)) "topologyKey" "kubernetes.io/hostname" }}
 {{- $preferred := list (dict "weight" 100 "podAffinityTerm" $others) }}
 {{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" $preferred) }}
@@ -73,13 +73,12 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- with $affinity }}{{ toYaml . }}{{ end }}
 {{- end }}
 
-{{/* "true" where the replicas share the local broker's messages. */}}
+{{/* "true" if the replicas use shared subscriptions. */}}
 {{- define "mqtt-dq.clustered" -}}
 {{- if or .Values.cluster.enabled (gt (int .Values.replicaCount) 1) }}true{{ end }}
 {{- end }}
 
-{{/* What the ConfigMap says beside the bridges. Each replica by name, so that one that is away counts as missing; here and
-not in the pods, so that another number of them restarts none. */}}
+{{/* The key application.yaml. Cluster mode and the peer list are here, so that scaling restarts no pod. */}}
 {{- define "mqtt-dq.application" -}}
 {{- $application := deepCopy .Values.application }}
 {{- if include "mqtt-dq.clustered" . }}
@@ -88,7 +87,16 @@ not in the pods, so that another number of them restarts none. */}}
 {{- $name := include "mqtt-dq.fullname" $ }}
 {{- $peers = append $peers (printf "%s-%d.%s-headless.%s.svc:8080" $name $i $name $.Release.Namespace) }}
 {{- end }}
-{{- $application = mergeOverwrite $application (dict "mqtt-dq" (dict "cluster" (dict "peers" $peers))) }}
+{{- $application = mergeOverwrite $application (dict "mqtt-dq" (dict "cluster" (dict "enabled" true "peers" $peers))) }}
 {{- end }}
 {{- with $application }}{{ toYaml . }}{{ end }}
+{{- end }}
+
+{{- define "mqtt-dq.configData" -}}
+bridges.conf: |
+  {{- .Values.config | nindent 2 }}
+{{- with include "mqtt-dq.application" . }}
+application.yaml: |
+  {{- . | nindent 2 }}
+{{- end }}
 {{- end }}

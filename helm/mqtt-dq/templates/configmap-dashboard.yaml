@@ -3,6 +3,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "mqtt-dq.fullname" . }}-dashboard
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "mqtt-dq.labels" . | nindent 4 }}
     {{- with .Values.dashboard.labels }}

@@ -2,12 +2,8 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "mqtt-dq.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "mqtt-dq.labels" . | nindent 4 }}
 data:
-  bridges.conf: |
-    {{- .Values.config | nindent 4 }}
-  {{- with include "mqtt-dq.application" . }}
-  application.yaml: |
-    {{- . | nindent 4 }}
-  {{- end }}
+  {{- include "mqtt-dq.configData" . | nindent 2 }}

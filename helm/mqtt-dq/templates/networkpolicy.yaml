@@ -3,6 +3,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "mqtt-dq.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "mqtt-dq.labels" . | nindent 4 }}
 spec:
@@ -19,7 +20,7 @@ spec:
     {{- if .Values.queues.listener.enabled }}
     {{- $_ := set $peers "queues" .Values.networkPolicy.queuesFrom }}
     {{- end }}
-    {{- /* A rule with nobody in it would let everybody in. */}}
+    {{- /* A rule with an empty peer list would allow all traffic. */}}
     {{- range $port, $from := $peers }}
     {{- with $from }}
     - ports:
@@ -28,7 +29,7 @@ spec:
         {{- toYaml . | nindent 8 }}
     {{- end }}
     {{- end }}
-    # Replicas ask each other, and get their consumers the messages that another one has.
+    # Between replicas: status requests and relayed queue consumers.
     - ports:
         - port: http
         {{- if .Values.queues.listener.enabled }}
@@ -38,7 +39,7 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "mqtt-dq.selectorLabels" . | nindent 14 }}
-    # What "helm test" starts.
+    # The pod of "helm test".
     - ports:
         - port: http
         - port: management

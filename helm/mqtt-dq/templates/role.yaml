@@ -3,6 +3,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ include "mqtt-dq.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "mqtt-dq.labels" . | nindent 4 }}
 rules:
@@ -11,10 +12,13 @@ rules:
     resourceNames: [{{ include "mqtt-dq.fullname" . }}]
     verbs: [get, list, watch]
   {{- if .Values.drain.enabled }}
-  # Whether a pod that stops is one replica less or only restarts.
+  # To distinguish a scale-down from a restart.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [{{ include "mqtt-dq.fullname" . }}]
     verbs: [get]
   {{- end }}
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]
 {{- end }}

@@ -5,6 +5,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "mqtt-dq.labels" . | nindent 4 }}
 type: Opaque

@@ -1,9 +1,9 @@
-# A stable name for each replica, ready or not: for scraping its metrics, for replicas that look for each other, and for
-# consumers of message queues that want a certain one.
+# A stable DNS name for each replica, ready or not. Used for metrics scraping and between peers.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "mqtt-dq.fullname" . }}-headless
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "mqtt-dq.labels" . | nindent 4 }}
 spec:

@@ -1,23 +1,37 @@
 {{- if .Values.queues.listener.enabled }}
+{{- $name := include "mqtt-dq.fullname" . }}
+{{- $listener := .Values.queues.listener }}
+{{- $suffixes := list "" }}
+{{- if $listener.service.perReplica }}
+{{- $suffixes = list }}
+{{- range until (int .Values.replicaCount) }}{{ $suffixes = append $suffixes (printf "-%d" .) }}{{ end }}
+{{- end }}
+{{- range $suffixes }}
+---
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "mqtt-dq.fullname" . }}-queues
+  name: {{ $name }}-queues{{ . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- include "mqtt-dq.labels" . | nindent 4 }}
-  {{- with .Values.queues.listener.service.annotations }}
+    {{- include "mqtt-dq.labels" $ | nindent 4 }}
+  {{- with $listener.service.annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  type: {{ .Values.queues.listener.service.type }}
-  {{- with .Values.queues.listener.service.externalTrafficPolicy }}
+  type: {{ $listener.service.type }}
+  {{- with $listener.service.externalTrafficPolicy }}
   externalTrafficPolicy: {{ . }}
   {{- end }}
   selector:
-    {{- include "mqtt-dq.selectorLabels" . | nindent 4 }}
+    {{- include "mqtt-dq.selectorLabels" $ | nindent 4 }}
+    {{- if . }}
+    statefulset.kubernetes.io/pod-name: {{ $name }}{{ . }}
+    {{- end }}
   ports:
     - name: queues
-      port: {{ .Values.queues.listener.port }}
+      port: {{ $listener.port }}
       targetPort: queues
+{{- end }}
 {{- end }}

@@ -1,10 +1,9 @@
-{{- if and (gt (int .Values.replicaCount) 1) (not (or .Values.secrets.generateLogin .Values.secrets.login)) }}
-{{- fail "replicaCount: each replica would make up a login of its own. Name its Secret in secrets.login, or set secrets.generateLogin." }}
-{{- end }}
+{{- include "mqtt-dq.validate" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "mqtt-dq.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "mqtt-dq.labels" . | nindent 4 }}
   {{- with .Values.annotations }}
@@ -21,17 +20,14 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "mqtt-dq.selectorLabels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- merge (include "mqtt-dq.selectorLabels" . | fromYaml) (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
       serviceAccountName: {{ include "mqtt-dq.serviceAccountName" . }}
-      # No variables named after other services: ours begin with the same letters.
+      # Service link variables would collide with MQTT_DQ_* settings.
       enableServiceLinks: false
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
@@ -58,86 +54,7 @@ spec:
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-          env:
-            - name: JAVA_TOOL_OPTIONS
-              value: {{ printf "-XX:+ExitOnOutOfMemoryError %s" .Values.jvmOptions | trim | quote }}
-            - name: MQTT_DQ_NODE_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            {{- if include "mqtt-dq.clustered" . }}
-            # Not in the ConfigMap: a replica that cannot read it must not take the messages of all.
-            - name: MQTT_DQ_CLUSTER_ENABLED
-              value: "true"
-            - name: MQTT_DQ_CLUSTER_SHARE_GROUP
-              value: {{ default (include "mqtt-dq.fullname" .) .Values.cluster.shareGroup | quote }}
-            {{- if not .Values.secrets.asFiles }}
-            # By which the replicas know each other.
-            - name: MQTT_DQ_CLUSTER_SECRET
-              valueFrom:
-                secretKeyRef:
-                  name: {{ include "mqtt-dq.loginSecret" . }}
-                  key: cluster
-                  optional: true
-            {{- end }}
-            # The list in the ConfigMap names them all; asking the API for them would want more rights.
-            - name: SPRING_CLOUD_KUBERNETES_DISCOVERY_ENABLED
-              value: "false"
-            {{- end }}
-            - name: MANAGEMENT_SERVER_PORT
-              value: "8081"
-            {{- if .Values.secrets.asFiles }}
-            - name: MQTT_DQ_SECRETS_DIR
-              value: /secrets
-            - name: SPRING_CONFIG_IMPORT
-              value: optional:configtree:/secrets/login/
-            {{- else }}
-            - name: SPRING_SECURITY_USER_NAME
-              valueFrom:
-                secretKeyRef:
-                  name: {{ include "mqtt-dq.loginSecret" . }}
-                  key: username
-                  optional: true
-            - name: SPRING_SECURITY_USER_PASSWORD
-              valueFrom:
-                secretKeyRef:
-                  name: {{ include "mqtt-dq.loginSecret" . }}
-                  key: password
-                  optional: true
-            {{- end }}
-            # Always said, since it would open by itself as soon as there is a queue.
-            - name: MQTT_DQ_QUEUES_LISTENER_ENABLED
-              value: {{ .Values.queues.listener.enabled | quote }}
-            {{- with .Values.queues.listener }}
-            {{- if .enabled }}
-            - name: MQTT_DQ_QUEUES_LISTENER_PORT
-              value: {{ .port | quote }}
-            {{- if .tls.secretName }}
-            - name: MQTT_DQ_QUEUES_LISTENER_SSL_BUNDLE
-              value: listener
-            - name: SPRING_SSL_BUNDLE_PEM_LISTENER_KEYSTORE_CERTIFICATE
-              value: file:/listener-tls/tls.crt
-            - name: SPRING_SSL_BUNDLE_PEM_LISTENER_KEYSTORE_PRIVATEKEY
-              value: file:/listener-tls/tls.key
-            - name: SPRING_SSL_BUNDLE_PEM_LISTENER_RELOADONUPDATE
-              value: "true"
-            {{- end }}
-            {{- end }}
-            {{- end }}
-            {{- with .Values.extraEnv }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
-          {{- if or .Values.extraEnvFrom (not .Values.secrets.asFiles) }}
-          envFrom:
-            {{- if not .Values.secrets.asFiles }}
-            - secretRef:
-                name: {{ include "mqtt-dq.environmentSecret" . }}
-                optional: true
-            {{- end }}
-            {{- with .Values.extraEnvFrom }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
-          {{- end }}
+          {{- include "mqtt-dq.environment" . | nindent 10 }}
           ports:
             - name: http
               containerPort: 8080
@@ -147,18 +64,7 @@ spec:
             - name: queues
               containerPort: {{ .Values.queues.listener.port }}
             {{- end }}
-          {{- if .Values.drain.enabled }}
-          lifecycle:
-            preStop:
-              exec:
-                # The program of the image once more, small beside the service.
-                command:
-                  {{- toYaml .Values.drain.command | nindent 18 }}
-                  - drain
-                  - --if-leaving
-                  - --deadline={{ .Values.drain.deadlineSeconds }}
-          {{- end }}
-          # A large backlog takes a while to open after a crash; nobody should end it meanwhile.
+          # Recovering a large backlog after a crash can take minutes.
           startupProbe:
             httpGet:
               path: /actuator/health/liveness
@@ -185,7 +91,7 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
-            # The whole directory: a single file mounted by subPath would never change.
+            # The whole directory: the kubelet does not update subPath mounts.
             - name: config
               mountPath: /config
               readOnly: true
@@ -215,24 +121,7 @@ spec:
           emptyDir:
             sizeLimit: 64Mi
         {{- if .Values.secrets.asFiles }}
-        - name: secrets
-          projected:
-            # For the service's group only.
-            defaultMode: 0440
-            sources:
-              - secret:
-                  name: {{ include "mqtt-dq.environmentSecret" . }}
-                  optional: true
-              - secret:
-                  name: {{ include "mqtt-dq.loginSecret" . }}
-                  optional: true
-                  items:
-                    {{- /* Twice: the service reads properties, and the drain command variables. */}}
-                    - {key: username, path: login/spring.security.user.name}
-                    - {key: username, path: SPRING_SECURITY_USER_NAME}
-                    - {key: password, path: login/spring.security.user.password}
-                    - {key: password, path: SPRING_SECURITY_USER_PASSWORD}
-                    - {key: cluster, path: login/mqtt-dq.cluster.secret}
+        {{- include "mqtt-dq.secretsVolume" . | nindent 8 }}
         {{- end }}
         {{- with include "mqtt-dq.listenerTls" . }}
         - name: listener-tls

@@ -15,7 +15,7 @@ configMapGenerator:
     files:
       - bridges.conf
 generatorOptions:
-  # A name with a hash would restart the pod with each change; the service reads the change by itself.
+  # A hash suffix would restart the pod on each change; the service hot-reloads instead.
   disableNameSuffixHash: true
 patches:
   - path: statefulset.yaml

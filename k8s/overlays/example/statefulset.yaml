@@ -21,14 +21,16 @@ spec:
         - name: tls
           secret:
             secretName: cloud-tls
-  # A list without keys: what stands here replaces the base's.
+            # Until the Secret exists, the bridge stores messages and reports the missing CA certificate.
+            optional: true
+  # This list replaces the one in the base.
   volumeClaimTemplates:
     - metadata:
         name: data
       spec:
         accessModes:
           - ReadWriteOnce
-        storageClassName: fast
+        # storageClassName: fast
         resources:
           requests:
             storage: 20Gi

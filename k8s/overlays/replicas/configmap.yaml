@@ -3,10 +3,11 @@ kind: ConfigMap
 metadata:
   name: mqtt-dq
 data:
-  # One line for each replica; a change is followed without a restart.
+  # List every replica. Changes apply without a restart.
   application.yaml: |
     mqtt-dq:
       cluster:
+        enabled: true
         peers:
         - mqtt-dq-0.mqtt-dq-headless.mqtt-dq.svc:8080
         - mqtt-dq-1.mqtt-dq-headless.mqtt-dq.svc:8080

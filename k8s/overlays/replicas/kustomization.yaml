@@ -1,10 +1,13 @@
 # Three replicas that share the messages of the local broker: kubectl apply -k k8s/overlays/replicas
-# They ask each other with the key cluster of the Secret mqtt-dq-login, which has to be there.
+# They authenticate to each other with the key "cluster" of the Secret mqtt-dq-login, which you create.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: mqtt-dq
 resources:
+  - namespace.yaml
   - ../../base
 patches:
   - path: configmap.yaml
-  - path: statefulset.yaml
+replicas:
+  - name: mqtt-dq
+    count: 3

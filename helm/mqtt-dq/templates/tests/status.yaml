@@ -2,6 +2,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "mqtt-dq.fullname" . }}-test
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "mqtt-dq.testLabels" . | nindent 4 }}
     {{- include "mqtt-dq.commonLabels" . | nindent 4 }}
@@ -21,8 +22,8 @@ spec:
     - name: status
       image: {{ .Values.tests.image }}
       env:
-        - name: READINESS
-          value: http://{{ include "mqtt-dq.fullname" . }}-headless:8081/actuator/health/readiness
+        - name: REPLICAS
+          value: "{{ range until (int .Values.replicaCount) }}{{ include "mqtt-dq.fullname" $ }}-{{ . }}.{{ include "mqtt-dq.fullname" $ }}-headless {{ end }}"
         - name: STATUS
           value: http://{{ include "mqtt-dq.fullname" . }}:8080/api/v5/plugin_api/emqx_bridge_mqtt_dq/status
         - name: LOGIN_USERNAME
@@ -41,17 +42,26 @@ spec:
         - sh
         - -euc
         - |
-          wget -q -T 10 -O - "$READINESS"
+          fail() { echo "$1"; exit 1; }
+          [ -n "$REPLICAS" ] || fail "The release has no replicas"
+          for replica in $REPLICAS; do
+            wget -q -T 30 -O /dev/null "http://$replica:8081/actuator/health/readiness" || fail "$replica is not ready"
+            metrics=$(wget -q -T 30 -O - "http://$replica:8081/actuator/prometheus") || fail "$replica returned no metrics"
+            if echo "$metrics" | grep -q '^mqtt_dq_config_rejected.* 1'; then
+              fail "$replica rejected its configuration. Run: kubectl describe configmap {{ include "mqtt-dq.fullname" . }}"
+            fi
+          done
           if [ -n "${LOGIN_PASSWORD:-}" ]; then
             login=$(printf '%s:%s' "$LOGIN_USERNAME" "$LOGIN_PASSWORD" | base64 | tr -d '\n')
-            status=$(wget -q -T 10 -O - --header "Authorization: Basic $login" "$STATUS")
+            status=$(wget -q -T 30 -O - --header "Authorization: Basic $login" "$STATUS")
             echo "$status"
-            case $status in *'"complete":true'*) ;; *) exit 1 ;; esac
+            case $status in *'"complete":true'*) ;; *) fail "The cluster is incomplete: see failed_nodes" ;; esac
           fi
+      terminationMessagePolicy: FallbackToLogsOnError
       securityContext:
         {{- toYaml .Values.containerSecurityContext | nindent 8 }}
       resources:
-        {{- /* Small, but under a quota every container has to name some. */}}
+        {{- /* A ResourceQuota requires these on every container. */}}
         requests:
           cpu: 10m
           memory: 16Mi

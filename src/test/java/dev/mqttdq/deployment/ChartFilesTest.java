@@ -62,7 +62,9 @@ class ChartFilesTest {
     private static void collect(String prefix, JsonNode schema, Set<String> paths) {
         schema.path("properties").properties().forEach(property -> {
             String path = prefix + property.getKey();
-            paths.add(path);
+            if (!property.getValue().path("deprecated").asBoolean(false)) {
+                paths.add(path);
+            }
             collect(path + ".", property.getValue(), paths);
         });
     }

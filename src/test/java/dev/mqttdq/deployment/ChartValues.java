@@ -65,7 +65,7 @@ final class ChartValues {
                                 value.path(),
                                 value.isGroup() ? "" : "`" + value.fallback() + "`",
                                 value.comment().replace("|", "\\|")))
-                .collect(Collectors.joining("", "| value | default | |\n|---|---|---|\n", ""));
+                .collect(Collectors.joining("", "| Value | Default | Description |\n|---|---|---|\n", ""));
     }
 
     private void collect(String prefix, MappingNode mapping) {

@@ -10,13 +10,19 @@ import com.marcnuri.helm.TemplateCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.util.FileSystemUtils;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -44,7 +50,7 @@ class HelmChartTest {
             plain.putAll(Manifest.parse(Files.readString(file)));
         }
 
-        assertThat(plain).isEqualTo(Manifest.withoutHelm(render(template())));
+        assertThat(Manifest.withoutHelm(plain)).isEqualTo(Manifest.withoutHelm(render(template())));
     }
 
     @Test
@@ -169,7 +175,7 @@ class HelmChartTest {
         assertThat(at(pod, "volumes", 3, "secret", "secretName")).isEqualTo("cloud-tls");
         assertThat(at(container, "volumeMounts", 4, "mountPath")).isEqualTo("/tls");
         assertThat(at(container, "args", 3)).isEqualTo("--logging.structured.format.console=ecs");
-        assertThat(at(container, "env", 15, "name")).isEqualTo("TZ");
+        assertThat(at(container, "env", 18, "name")).isEqualTo("TZ");
         assertThat(at(container, "envFrom", 1, "configMapRef", "name")).isEqualTo("proxies");
     }
 
@@ -271,11 +277,13 @@ class HelmChartTest {
     void scalingRestartsNoPod() {
         Object few = statefulSet(replicas(2));
         Object many = statefulSet(replicas(5));
+        Object single = statefulSet(template());
         Object prepared = statefulSet(replicas(1).set("cluster.enabled", "true"));
 
         assertThat(at(many, "spec", "replicas")).isEqualTo(5);
         assertThat(at(many, "spec", "template"))
                 .isEqualTo(at(few, "spec", "template"))
+                .isEqualTo(at(single, "spec", "template"))
                 .isEqualTo(at(prepared, "spec", "template"));
         assertThat(at(many, "spec", "podManagementPolicy")).isEqualTo("Parallel");
     }
@@ -288,21 +296,45 @@ class HelmChartTest {
 
     @Test
     void aStopLeavesTimeForTheDrain() {
-        Object pod = at(statefulSet(template().set("drain.deadlineSeconds", 300)), "spec", "template", "spec");
-        List<?> hook = (List<?>) at(pod, "containers", 0, "lifecycle", "preStop", "exec", "command");
+        Map<String, Map<String, Object>> resources = render(template().set("drain.deadlineSeconds", 300));
+        Object pod = at(resources, "StatefulSet/mqtt-dq", "spec", "template", "spec");
 
-        assertThat(hook.toString()).endsWith("drain, --if-leaving, --deadline=300]");
+        assertThat(environment(resources)).containsEntry("MQTT_DQ_KUBERNETES_DRAIN_TIMEOUT", "300s");
+        assertThat(pod.toString()).doesNotContain("preStop");
         assertThat((int) at(pod, "terminationGracePeriodSeconds")).isEqualTo(300 + 60);
     }
 
     @Test
-    void theDrainStartsTheProgramAsTheImageDoes() throws IOException {
-        List<String> entryPoint =
-                Dockerfile.read(Path.of("Dockerfile")).last("ENTRYPOINT").array();
-        List<?> hook = (List<?>) at(container(render(template())), "lifecycle", "preStop", "exec", "command");
+    void worksAsASubchartWithCommonLabelsAndExtraObjects(@TempDir Path parent) throws IOException {
+        FileSystemUtils.copyRecursively(Path.of("helm", "mqtt-dq"), parent.resolve("charts/mqtt-dq"));
+        Files.writeString(parent.resolve("Chart.yaml"), """
+                {apiVersion: v2, name: plant, version: 1.0.0,
+                 dependencies: [{name: mqtt-dq, version: "*", condition: mqtt-dq.enabled}]}""");
+        Files.writeString(
+                parent.resolve("values.yaml"), """
+                global: {site: north}
+                mqtt-dq:
+                  enabled: true
+                  commonLabels: {team: edge, app.kubernetes.io/name: ignored}
+                  extraObjects:
+                    - {apiVersion: v1, kind: ConfigMap, metadata: {name: "{{ .Values.global.site }}"}}
+                    - "{apiVersion: v1, kind: Secret, metadata: {name: text}}"
+                """ + Files.readString(FULL).indent(2));
 
-        assertThat(hook.get(0)).isEqualTo(entryPoint.get(0));
-        assertThat(hook.toString()).contains(", -jar, " + entryPoint.get(entryPoint.size() - 1) + ", drain, ");
+        Map<String, Map<String, Object>> resources = render(new Helm(parent)
+                .template()
+                .withName("mqtt-dq")
+                .withNamespace("42")
+                .withKubeVersion("1.30.0"));
+
+        assertThat(resources).containsKeys("ConfigMap/north", "Secret/text").allSatisfy((name, resource) -> {
+            assertThat(at(resource, "metadata", "namespace")).as(name).isEqualTo("42");
+            assertThat(at(resource, "metadata", "labels", "team")).as(name).isEqualTo("edge");
+        });
+        assertThat(at(resources, "StatefulSet/mqtt-dq", "spec", "template", "metadata", "labels"))
+                .asInstanceOf(InstanceOfAssertFactories.MAP)
+                .containsEntry("team", "edge")
+                .containsEntry("app.kubernetes.io/name", "mqtt-dq");
     }
 
     @Test
@@ -311,8 +343,10 @@ class HelmChartTest {
         Object pod = at(resources, "StatefulSet/mqtt-dq", "spec", "template", "spec");
 
         assertThat(at(pod, "terminationGracePeriodSeconds")).isEqualTo(60);
-        assertThat(at(pod, "containers", 0).toString()).doesNotContain("preStop");
-        assertThat((List<?>) at(resources, "Role/mqtt-dq", "rules")).hasSize(1);
+        assertThat(environment(resources)).containsEntry("MQTT_DQ_KUBERNETES_DRAIN_TIMEOUT", "0s");
+        assertThat((List<?>) at(resources, "Role/mqtt-dq", "rules"))
+                .extracting(rule -> at(rule, "resources", 0))
+                .containsExactly("configmaps", "events");
     }
 
     @Test
@@ -423,6 +457,33 @@ class HelmChartTest {
     void noServiceSetsAVariableOfOurs() {
         assertThat(at(statefulSet(template()), "spec", "template", "spec", "enableServiceLinks"))
                 .isEqualTo(false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"9966f4f", "a2d9aea"})
+    void rendersTheDefaultValuesOfEachRelease(String release, @TempDir Path copy) throws IOException {
+        Path values = FULL.resolveSibling("values-" + release + ".yaml");
+        Set<String> expected = render(template()).keySet();
+
+        assertThat(render(template().withValuesFile(values))).containsOnlyKeys(expected);
+
+        // "helm upgrade --reuse-values" replaces the defaults, so values added since that release are missing.
+        FileSystemUtils.copyRecursively(Path.of("helm", "mqtt-dq"), copy);
+        Files.copy(values, copy.resolve("values.yaml"), StandardCopyOption.REPLACE_EXISTING);
+        assertThat(render(new Helm(copy).template().withName("mqtt-dq").withKubeVersion("1.30.0")))
+                .containsOnlyKeys(expected);
+    }
+
+    @Test
+    void perReplicaCreatesOneServiceForEachPod() {
+        Map<String, Map<String, Object>> resources = render(
+                replicas(2).set("queues.listener.enabled", "true").set("queues.listener.service.perReplica", "true"));
+
+        assertThat(resources.keySet())
+                .filteredOn(key -> key.startsWith("Service/mqtt-dq-queues"))
+                .containsExactly("Service/mqtt-dq-queues-0", "Service/mqtt-dq-queues-1");
+        assertThat(at(resources, "Service/mqtt-dq-queues-1", "spec", "selector", "statefulset.kubernetes.io/pod-name"))
+                .isEqualTo("mqtt-dq-1");
     }
 
     @Test

@@ -4,6 +4,7 @@ import static dev.mqttdq.deployment.Manifest.at;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.marcnuri.helm.Helm;
+import com.marcnuri.helm.InstallCommand;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,6 +47,16 @@ class InstallationTest {
         assertThat(decoded(login, "username")).isEqualTo("mqtt-dq");
         assertThat(decoded(login, "password")).matches("[A-Za-z0-9]{32}");
         assertThat(decoded(login, "cluster")).matches("[A-Za-z0-9]{32}").isNotEqualTo(decoded(login, "password"));
+    }
+
+    @Test
+    void warnsAboutDeprecatedValues() throws IOException {
+        installation()
+                .withValuesFile(Path.of("src/test/resources/deployment/values-9966f4f.yaml"))
+                .call();
+
+        assertThat(release().at("/info/notes").asString())
+                .contains("perReplica is deprecated", "drain.command is deprecated");
     }
 
     @Test
@@ -106,14 +117,19 @@ class InstallationTest {
     }
 
     private void install() {
-        new Helm(Path.of("helm", "mqtt-dq"))
+        installation().call();
+    }
+
+    private InstallCommand installation() {
+        return new Helm(Path.of("helm", "mqtt-dq"))
                 .install()
                 .withName("mqtt-dq")
                 .withNamespace("mqtt-dq")
                 .set("secrets.generateLogin", "true")
+                // The fake API runs no Jobs.
+                .set("configCheck.enabled", "false")
                 .disableOpenApiValidation()
-                .withKubeConfigContents(api.kubeConfig())
-                .call();
+                .withKubeConfigContents(api.kubeConfig());
     }
 
     /** The bodies of the writes that begin so. */

@@ -31,6 +31,8 @@ final class Manifest {
         resources.values().removeIf(Manifest::isHook);
         resources.values().forEach(resource -> {
             Map<String, Object> labels = map(at(resource, "metadata", "labels"));
+            // Kustomize sets the namespace.
+            map(at(resource, "metadata")).remove("namespace");
             labels.remove("helm.sh/chart");
             labels.remove("app.kubernetes.io/managed-by");
         });

@@ -71,12 +71,13 @@ class ReplicasTest {
     }
 
     @Test
-    void shareTheMessagesEvenIfTheyCannotReadTheConfigMap() throws IOException {
+    void standByIfTheyCannotReadTheConfigMap() throws IOException {
         Map<String, Map<String, Object>> resources = Manifest.parse(
                 chart.set("replicaCount", 3).set("secrets.login", "ours").call());
         resources.remove("ConfigMap/dq-mqtt-dq");
 
-        assertThat(configuration(resources).cluster().enabled()).isTrue();
+        assertThat(variables(resources)).containsEntry("MQTT_DQ_KUBERNETES_STATEFUL_SET", "true");
+        assertThat(configuration(resources).cluster().peers()).isEmpty();
     }
 
     @Test

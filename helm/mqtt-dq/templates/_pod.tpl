@@ -1,0 +1,104 @@
+{{/* Shared by the StatefulSet and the configuration check, so that both see the same settings. */}}
+{{- define "mqtt-dq.environment" -}}
+env:
+  - name: JAVA_TOOL_OPTIONS
+    value: {{ printf "-XX:+ExitOnOutOfMemoryError %s" .Values.jvmOptions | trim | quote }}
+  - name: MQTT_DQ_NODE_NAME
+    valueFrom:
+      fieldRef:
+        fieldPath: metadata.name
+  - name: MANAGEMENT_SERVER_PORT
+    value: "8081"
+  {{- if .Values.secrets.asFiles }}
+  - name: MQTT_DQ_SECRETS_DIR
+    value: /secrets
+  - name: SPRING_CONFIG_IMPORT
+    value: optional:configtree:/secrets/login/
+  {{- else }}
+  - name: SPRING_SECURITY_USER_NAME
+    valueFrom:
+      secretKeyRef:
+        name: {{ include "mqtt-dq.loginSecret" . }}
+        key: username
+        optional: true
+  - name: SPRING_SECURITY_USER_PASSWORD
+    valueFrom:
+      secretKeyRef:
+        name: {{ include "mqtt-dq.loginSecret" . }}
+        key: password
+        optional: true
+  - name: MQTT_DQ_CLUSTER_SECRET
+    valueFrom:
+      secretKeyRef:
+        name: {{ include "mqtt-dq.loginSecret" . }}
+        key: cluster
+        optional: true
+  {{- end }}
+  - name: MQTT_DQ_CLUSTER_SHARE_GROUP
+    value: {{ default (include "mqtt-dq.fullname" .) .Values.cluster.shareGroup | quote }}
+  - name: MQTT_DQ_KUBERNETES_CONFIG_MAP
+    value: {{ include "mqtt-dq.fullname" . }}
+  - name: MQTT_DQ_KUBERNETES_STATEFUL_SET
+    value: "true"
+  - name: MQTT_DQ_KUBERNETES_DRAIN_TIMEOUT
+    value: {{ ternary (int .Values.drain.deadlineSeconds) 0 .Values.drain.enabled }}s
+  # The service reads both keys of the ConfigMap itself, including the peer list.
+  - name: SPRING_CLOUD_KUBERNETES_CONFIG_ENABLED
+    value: "false"
+  - name: SPRING_CLOUD_KUBERNETES_DISCOVERY_ENABLED
+    value: "false"
+  # Always set: by default the port opens as soon as a queue exists.
+  - name: MQTT_DQ_QUEUES_LISTENER_ENABLED
+    value: {{ .Values.queues.listener.enabled | quote }}
+  {{- with .Values.queues.listener }}
+  {{- if .enabled }}
+  - name: MQTT_DQ_QUEUES_LISTENER_PORT
+    value: {{ .port | quote }}
+  {{- if .tls.secretName }}
+  - name: MQTT_DQ_QUEUES_LISTENER_SSL_BUNDLE
+    value: listener
+  - name: SPRING_SSL_BUNDLE_PEM_LISTENER_KEYSTORE_CERTIFICATE
+    value: file:/listener-tls/tls.crt
+  - name: SPRING_SSL_BUNDLE_PEM_LISTENER_KEYSTORE_PRIVATEKEY
+    value: file:/listener-tls/tls.key
+  - name: SPRING_SSL_BUNDLE_PEM_LISTENER_RELOADONUPDATE
+    value: "true"
+  {{- end }}
+  {{- end }}
+  {{- end }}
+  {{- with .Values.extraEnv }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- if or .Values.extraEnvFrom (not .Values.secrets.asFiles) }}
+envFrom:
+  {{- if not .Values.secrets.asFiles }}
+  - secretRef:
+      name: {{ include "mqtt-dq.environmentSecret" . }}
+      optional: true
+  {{- end }}
+  {{- with .Values.extraEnvFrom }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "mqtt-dq.secretsVolume" -}}
+- name: secrets
+  projected:
+    # Readable only by the service's group.
+    defaultMode: 0440
+    sources:
+      - secret:
+          name: {{ include "mqtt-dq.environmentSecret" . }}
+          optional: true
+      - secret:
+          name: {{ include "mqtt-dq.loginSecret" . }}
+          optional: true
+          items:
+            {{- /* The service reads the property names, the drain command the variable names. */}}
+            - {key: username, path: login/spring.security.user.name}
+            - {key: username, path: SPRING_SECURITY_USER_NAME}
+            - {key: password, path: login/spring.security.user.password}
+            - {key: password, path: SPRING_SECURITY_USER_PASSWORD}
+            - {key: cluster, path: login/mqtt-dq.cluster.secret}
+{{- end }}

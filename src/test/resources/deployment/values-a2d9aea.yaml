@@ -1,0 +1,117 @@
+# The default values of release a2d9aea.
+image:
+  repository: mqtt-dq
+  tag: ""
+  digest: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+nameOverride: ""
+fullnameOverride: ""
+replicaCount: 1
+cluster:
+  enabled: false
+  shareGroup: ""
+drain:
+  enabled: true
+  command: [java, -Xmx32m, "-XX:TieredStopAtLevel=1", -jar, mqtt-dq.jar]
+  deadlineSeconds: 60
+config: |
+  local {
+    server = "mosquitto:1883"
+  }
+  remotes {
+  }
+  bridges {
+  }
+application: {}
+queues:
+  listener:
+    enabled: false
+    port: 1884
+    tls:
+      secretName: ""
+    service:
+      type: ClusterIP
+      annotations: {}
+      externalTrafficPolicy: ""
+secrets:
+  login: ""
+  generateLogin: false
+  environment: ""
+  asFiles: false
+persistence:
+  size: 10Gi
+  storageClassName: ""
+  accessModes:
+    - ReadWriteOnce
+  annotations: {}
+service:
+  type: ClusterIP
+  annotations: {}
+serviceAccount:
+  create: true
+  name: ""
+  annotations: {}
+rbac:
+  create: true
+startupTimeoutSeconds: 1800
+shutdownTimeoutSeconds: 60
+jvmOptions: "-XX:MaxRAMPercentage=60 -XX:+UseSerialGC -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 -XX:+IgnoreUnrecognizedVMOptions -XX:TrimNativeHeapInterval=10000"
+resources:
+  requests:
+    cpu: 250m
+    memory: 512Mi
+  limits:
+    memory: 512Mi
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+containerSecurityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop:
+      - ALL
+podDisruptionBudget:
+  enabled: true
+  maxUnavailable: 1
+networkPolicy:
+  enabled: false
+  apiFrom: []
+  managementFrom: []
+  queuesFrom: []
+  egress: []
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  labels: {}
+prometheusRule:
+  enabled: false
+  labels: {}
+dashboard:
+  enabled: false
+  labels:
+    grafana_dashboard: "1"
+  annotations: {}
+tests:
+  image: busybox:1.37
+annotations: {}
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+affinity: {}
+tolerations: []
+topologySpreadConstraints: []
+priorityClassName: ""
+extraArgs: []
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+initContainers: []
+extraContainers: []
