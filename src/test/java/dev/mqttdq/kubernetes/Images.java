@@ -1,0 +1,46 @@
+package dev.mqttdq.kubernetes;
+
+import dev.mqttdq.testkit.Releases;
+import java.nio.file.Path;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Substitutes for container images: an extracted jar as {@code /app}, and the Dockerfile's entry point. */
+final class Images {
+
+    /** The release that the upgrade test starts from, and its image tag. */
+    static final String PREVIOUS = "a2d9aea";
+
+    /** Cheap starts, and the heap that the chart's memory limit would give. */
+    static final String JVM_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MaxRAM=512m";
+
+    private final Path current = extract(Path.of("target/mqtt-dq.jar"), "current");
+    private final Path previous = extract(Releases.jar(PREVIOUS), PREVIOUS);
+
+    /** Creates a CDS archive as the Dockerfile does, which shortens every pod start. */
+    Images() {
+        Shell.run(
+                "cd \"$1\"; java $2 -Xlog:cds=error -XX:ArchiveClassesAtExit=mqtt-dq.jsa"
+                        + " -Dspring.context.exit=onRefresh -jar mqtt-dq.jar",
+                current.toString(),
+                JVM_OPTIONS);
+    }
+
+    private static Path extract(Path jar, String name) {
+        Path app = Shell.WORK.resolve("image-" + name);
+        Shell.run(
+                "java -Djarmode=tools -jar \"$1\" extract --destination \"$2\"",
+                jar.toAbsolutePath().toString(),
+                app.toString());
+        return app;
+    }
+
+    Path app(String image) {
+        return image.endsWith(":" + PREVIOUS) ? previous : current;
+    }
+
+    JsonNode entryPoint() {
+        String dockerfile = Shell.read(Path.of("Dockerfile"));
+        return JsonMapper.shared().readTree(dockerfile.replaceFirst("(?s).*\nENTRYPOINT ([^\n]*).*", "$1"));
+    }
+}

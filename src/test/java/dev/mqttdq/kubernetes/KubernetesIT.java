@@ -1,0 +1,276 @@
+package dev.mqttdq.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.testkit.Releases;
+import dev.mqttdq.testkit.RequiresPrograms;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Starting a pod is expensive, so each test is a long scenario. Mounted volumes stay stale unless a test refreshes them. */
+@Tag("system")
+@RequiresPrograms({
+    "etcd",
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kubectl",
+    "helm",
+    "mosquitto",
+    "mosquitto_sub",
+    "unshare",
+    "nsenter",
+    "ip",
+    "openssl",
+    "wget"
+})
+@ExtendWith(Sandbox.class)
+class KubernetesIT {
+
+    private static final Path CHART = Path.of("helm/mqtt-dq");
+    private static final String UPGRADE = "Change the configuration";
+    private static final String MAX_INFLIGHT = "/bridges/north/max_inflight";
+    private static final String INVALID = "bridges.north.remote_qos = 7";
+    private static final String OFFLINE = "bridges.north.remote = offline\n";
+
+    @Test
+    void oneReplicaSurvivesEditsOutagesAndKubectlScale(Kubelet kubelet) {
+        Site site = new Site(kubelet, "single");
+        try (Traffic traffic = new Traffic()) {
+            site.values("", "application: {mqtt-dq: {bridges: {south: {max_inflight: 11}}}}");
+            site.install(CHART);
+            site.awaitSetting("/bridges/south/max_inflight", "11");
+            site.awaitHealthy(1);
+            traffic.begin();
+
+            editReconnectsOnlyTheChangedBridge(site, traffic);
+            invalidUpgradesChangeNothing(site);
+            invalidEditIsReportedAndSurvivesARestart(site);
+            upgradeAndRollbackOverwriteEdits(site);
+            extraPodsRefuseToConnect(site, traffic);
+            restartWithoutTheApiIgnoresTheStaleMount(site, traffic, kubelet.api);
+            volumeGrowsWithoutARestart(site);
+
+            traffic.assertNothingLost();
+            traffic.assertQueueComplete(site.pod(0), site.queue);
+            assertThat(traffic.usedSharedSubscriptions()).isFalse();
+            assertThat(site.pod(0).starts())
+                    .as("the first start and two crashes")
+                    .isEqualTo(3);
+        }
+    }
+
+    private static void editReconnectsOnlyTheChangedBridge(Site site, Traffic traffic) {
+        long north = traffic.connections("north");
+        long south = traffic.connections("south");
+
+        site.edit("bridges.north.max_inflight = 7");
+        site.awaitSetting(MAX_INFLIGHT, "7");
+        site.awaitEvent("ConfigurationApplied", "generation 2");
+        await("the reconnect").until(() -> traffic.connections("north") > north);
+
+        // Moves "south" to the other key, and back.
+        Map<String, String> before = site.configMap();
+        String moved = """
+                mqtt-dq.bridges.south: {remote: cloud, filter_topic: "south/#", remote_topic: "${topic}", pool_size: 1, max_inflight: 11}
+                mqtt-dq.bridges.north.max_inflight: 8
+                logging.level.dev.mqttdq.config: debug
+                """;
+        site.edit(Map.of("bridges.conf", site.config("").replaceAll("bridges.south.*", ""), "application.yaml", moved));
+        site.awaitSetting(MAX_INFLIGHT, "8");
+        await("the watch, not the fallback poll").until(() -> {
+            site.kubectl("annotate configmap mqtt-dq --overwrite touched=" + UUID.randomUUID());
+            return site.log("0").contains("Watch event MODIFIED");
+        });
+        site.pod(0).refreshVolumes();
+        site.edit(before);
+        site.awaitSetting(MAX_INFLIGHT, "7");
+
+        assertThat(site.log("0")).doesNotContain(" ERROR ");
+        traffic.assertNothingLost();
+        assertThat(traffic.connections("south")).isPositive().isEqualTo(south);
+    }
+
+    private static void invalidUpgradesChangeNothing(Site site) {
+        Map<String, String> before = site.configMap();
+
+        site.values(INVALID, "application: {mqtt-dq: {bridges: {south: {pool_size: 0}}}}");
+        assertThat(Shell.runFailing(site.documented(UPGRADE))).contains("pre-upgrade hooks failed");
+        assertThat(site.log("check")).contains("bridges.north.remote_qos", "bridges.south.pool_size");
+
+        site.values("", "persistence: {size: 20Gi}");
+        assertThat(Shell.runFailing(site.documented(UPGRADE))).contains("persistence.size cannot change");
+
+        assertThat(site.configMap()).isEqualTo(before);
+    }
+
+    private static void invalidEditIsReportedAndSurvivesARestart(Site site) {
+        site.edit(INVALID);
+        site.awaitEvent("ConfigurationRejected", "remote_qos");
+        site.pod(0).refreshVolumes();
+        site.crash();
+
+        assertThat(site.log("0")).contains("starting with the last good one");
+        assertThat(site.get(0, "/status").path("config").asString()).isEqualTo("rejected");
+        site.awaitSetting(MAX_INFLIGHT, "7");
+        Shell.runFailing(site.helmTest());
+        assertThat(site.log("test")).contains("rejected its configuration");
+        assertThat(site.pod(0).volume("data").resolve("last-good-configuration.json"))
+                .content()
+                .contains("EMQXDQ_CLOUD_PASSWORD")
+                .doesNotContain(Traffic.PASSWORD);
+    }
+
+    private static void upgradeAndRollbackOverwriteEdits(Site site) {
+        for (String value : List.of("5", "6")) {
+            site.values("bridges.north.max_inflight = " + value, "persistence: {size: 10240Mi}");
+            assertThat(Shell.run(site.documented(UPGRADE))).contains("ConfigurationApplied");
+            site.awaitSetting(MAX_INFLIGHT, value);
+        }
+        site.edit(INVALID);
+        Shell.run(site.documented("Roll back"));
+        site.awaitSetting(MAX_INFLIGHT, "5");
+        site.awaitHealthy(1);
+    }
+
+    private static void extraPodsRefuseToConnect(Site site, Traffic traffic) {
+        site.kubectl("scale statefulset mqtt-dq --replicas=3");
+        for (int ordinal : List.of(1, 2)) {
+            site.awaitEvent("ReplicaNotConfigured", "mqtt-dq-" + ordinal);
+            await().untilAsserted(() ->
+                    assertThat(site.get(ordinal, "/stats").toString()).contains("not with kubectl scale"));
+        }
+        traffic.assertNothingLost();
+        for (PodProcess extra : List.of(site.pod(1), site.pod(2))) {
+            assertThat(extra.get(8081, "/actuator/health/readiness", "")).isEmpty();
+            assertThat(traffic.connections(extra.address + ":")).isZero();
+        }
+        site.kubectl("scale statefulset mqtt-dq --replicas=1");
+        site.awaitPods(1);
+        site.awaitHealthy(1);
+    }
+
+    private static void restartWithoutTheApiIgnoresTheStaleMount(Site site, Traffic traffic, ControlPlane api) {
+        site.edit(OFFLINE + "bridges.north { max_inflight = 3, queue.max_total_bytes = 1MB }");
+        site.awaitSetting(MAX_INFLIGHT, "3");
+        site.pod(0).refreshVolumes();
+        site.edit(OFFLINE + "bridges.north.max_inflight = 4");
+        site.awaitSetting(MAX_INFLIGHT, "4");
+        traffic.burst(2_000);
+        await("a backlog above the old limit")
+                .until(() -> site.get(0, "/stats/north").at("/bridge/buffered").asInt() > 1_500);
+
+        api.stop();
+        site.crash();
+        site.awaitSetting(MAX_INFLIGHT, "4");
+        api.start();
+
+        site.edit("");
+        traffic.assertNothingLost();
+    }
+
+    private static void volumeGrowsWithoutARestart(Site site) {
+        PodProcess before = site.pod(0);
+
+        Shell.run(site.documented("Resize the volumes"));
+
+        assertThat(site.kubectl("get pvc data-mqtt-dq-0 -o jsonpath={.spec.resources.requests.storage}"))
+                .isEqualTo("50Gi");
+        assertThat(site.pod(0)).isSameAs(before);
+    }
+
+    @Test
+    void previousReleaseUpgradesScalesAndRotatesSecrets(Kubelet kubelet) {
+        Site site = new Site(kubelet, "upgrade");
+        try (Traffic traffic = new Traffic()) {
+            site.values(OFFLINE, "image: {tag: " + Images.PREVIOUS + "}");
+            site.install(Releases.source(Images.PREVIOUS).resolve(CHART));
+            traffic.begin();
+            traffic.burst(200);
+
+            site.values("", "");
+            Shell.run(site.documented(UPGRADE));
+            site.awaitEvent("ConfigurationApplied", "mqtt-dq-0");
+            traffic.assertNothingLost();
+
+            PodProcess first = site.pod(0);
+            int received = traffic.received();
+            int duplicates = traffic.duplicates();
+            site.scale(3);
+            site.awaitHealthy(3);
+            site.awaitQueueBacklog(2);
+            long connections = traffic.connections("mqtt-dq-north ");
+            // The running pods still have the old values, and must drain regardless.
+            site.rotate("mqtt-dq-login", Map.of("password", "rotated-password", "cluster", "rotated-secret"));
+            site.scale(1);
+            await("an unshared subscription").until(() -> traffic.connections("mqtt-dq-north ") > connections);
+            site.awaitHealthy(1);
+            traffic.assertNothingLost();
+            assertThat(traffic.duplicates() - duplicates)
+                    .as("duplicates from scaling")
+                    .isLessThan((traffic.received() - received) / 10);
+            assertThat(site.pod(0)).isSameAs(first);
+            assertThat(site.log("2")).contains("messages to its new owner");
+
+            site.rotate("mqtt-dq-environment", Map.of("EMQXDQ_CLOUD_PASSWORD", Traffic.ROTATED_PASSWORD));
+            site.edit("remotes.cloud.username = rotated");
+            Shell.run(site.documented("Restart"));
+            site.readCredentials();
+            site.awaitHealthy(1);
+            traffic.assertNothingLost();
+            assertThat(traffic.connections("rotated")).isPositive();
+            traffic.assertQueueComplete(site.pod(0), site.queue);
+        }
+    }
+
+    @Test
+    void threeReplicasFormAClusterAndReportAnUndrainedOne(Kubelet kubelet) {
+        Site site = new Site(kubelet, "cluster");
+        try (Traffic traffic = new Traffic()) {
+            site.values(OFFLINE, """
+                    replicaCount: 3
+                    secrets: {asFiles: true}
+                    drain: {deadlineSeconds: 5}
+                    application: {mqtt-dq: {cluster: {timeout_ms: 20000}}}
+                    """);
+            site.install(CHART);
+            assertThat(site.get(1, "/status").at("/cluster/responded_nodes")).hasSize(3);
+            traffic.begin();
+            traffic.burst(300);
+            site.awaitQueueBacklog(2);
+
+            site.scale(2);
+            site.awaitEvent("ReplicaNotDrained", "mqtt-dq-2");
+            await().untilAsserted(() -> assertThat(
+                            site.get(1, "/status").at("/cluster/failed_nodes").toString())
+                    .containsPattern("mqtt-dq-2.*still holds [1-9]"));
+            assertThat(site.metrics(0)).containsPattern("mqtt_dq_cluster_undrained_replicas.* 1");
+            Shell.runFailing(site.helmTest());
+
+            Shell.run(site.documented("Roll back"));
+            site.edit("");
+            site.awaitHealthy(3);
+            traffic.assertNothingLost();
+            traffic.assertQueueComplete(site.pod(0), site.queue);
+        }
+    }
+
+    @Test
+    void kustomizeOverlaysStartInAnEmptyCluster(Kubelet kubelet) {
+        Site queues = new Site(kubelet, "mqtt-dq");
+
+        Shell.run(queues.documented("Kustomize"));
+
+        for (Site site : List.of(queues, new Site(kubelet, "plant-1"))) {
+            site.awaitEvent("ConfigurationApplied", "generation 1");
+            await("readiness").until(site.pod(0)::isReady);
+        }
+        assertThat(Shell.run("kubectl apply -k k8s/overlays/replicas --dry-run=server"))
+                .contains("statefulset.apps/mqtt-dq configured");
+    }
+}

@@ -1,0 +1,183 @@
+package dev.mqttdq.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.config.ServerAddress;
+import dev.mqttdq.queues.Instances;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** One Helm release in its own namespace, operated with the commands of the manual. */
+final class Site {
+
+    private static final String API = "/api/v5/plugin_api/emqx_bridge_mqtt_dq";
+
+    /** A queue that pod 2 owns in a cluster of three. */
+    final String queue;
+
+    private final Kubelet kubelet;
+    private final String namespace;
+    private String credentials = "";
+
+    Site(Kubelet kubelet, String namespace) {
+        this.kubelet = kubelet;
+        this.namespace = namespace;
+        List<ServerAddress> peers = IntStream.range(0, 3)
+                .mapToObj(i -> new ServerAddress("mqtt-dq-%d.mqtt-dq-headless.%s.svc".formatted(i, namespace), 8080))
+                .toList();
+        queue = IntStream.range(0, 100)
+                .mapToObj(i -> "orders" + i)
+                .filter(name -> Instances.owner(name, peers).equals(peers.get(2)))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** The commands under a heading of the manual, for this namespace. */
+    String documented(String heading) {
+        Matcher block = Pattern.compile("(?s)\n## " + heading + "\n.*?```sh\n(.*?)```")
+                .matcher(Shell.read(Path.of("docs/install/kubernetes.md")));
+        assertThat(block.find()).as(heading).isTrue();
+        return block.group(1).replaceAll("(-n|namespace) mqtt-dq", "$1 " + namespace);
+    }
+
+    /** The bridges "north" and "south" and the queue, followed by overrides. */
+    String config(String overrides) {
+        return """
+                local.server = "%s:%d"
+                remotes.cloud { server = "%1$s:%d", username = site, password = "${EMQXDQ_CLOUD_PASSWORD}" }
+                remotes.offline.server = "%1$s:1"
+                bridges.north { remote = cloud, filter_topic = "north/#", remote_topic = "${topic}", pool_size = 1 }
+                bridges.south { remote = cloud, filter_topic = "south/#", remote_topic = "${topic}", pool_size = 1 }
+                queues.declare.%s { topic_filter = "south/#", is_lastvalue = false }
+                queues.listener { allow_anonymous = true, rules = [{ allow = true, topics = ["$queue/#"] }] }
+                %s
+                """.formatted(ControlPlane.HOST, Traffic.LOCAL_PORT, Traffic.REMOTE_PORT, queue, overrides);
+    }
+
+    /** Writes the values.yaml that the documented commands read. */
+    void values(String configOverrides, String otherValues) {
+        Shell.write(
+                Shell.WORK.resolve("values.yaml"),
+                "queues: {listener: {enabled: true}}\nconfig: |\n"
+                        + config(configOverrides).indent(2) + otherValues);
+    }
+
+    void install(Path chart) {
+        Shell.run("CLOUD_PASSWORD=" + Traffic.PASSWORD + "\n"
+                + documented("Install").replace("helm/mqtt-dq", "'" + chart + "'"));
+        readCredentials();
+    }
+
+    void readCredentials() {
+        Map<String, String> login = kubelet.api.data(namespace, "secrets", "mqtt-dq-login", false);
+        credentials = login.get("username") + ":" + login.get("password");
+    }
+
+    void scale(int replicas) {
+        Shell.run(documented("Scale").replace("replicaCount=3", "replicaCount=" + replicas));
+        awaitPods(replicas);
+    }
+
+    void awaitPods(int replicas) {
+        await(replicas + " pods")
+                .until(() -> IntStream.range(0, 3)
+                        .allMatch(i -> kubelet.pod(namespace, "mqtt-dq-" + i).isPresent() == (i < replicas)));
+    }
+
+    String kubectl(String arguments) {
+        return Shell.run("kubectl -n " + namespace + " " + arguments);
+    }
+
+    String helmTest() {
+        return "helm test mqtt-dq -n " + namespace;
+    }
+
+    /** Changes keys of the ConfigMap as "kubectl edit" does. */
+    void edit(Map<String, String> data) {
+        kubelet.api.send(
+                "PATCH",
+                "/api/v1/namespaces/" + namespace + "/configmaps/mqtt-dq?fieldManager=kubectl-edit",
+                JsonMapper.shared().writeValueAsString(Map.of("data", data)));
+    }
+
+    void edit(String configOverrides) {
+        edit(Map.of("bridges.conf", config(configOverrides)));
+    }
+
+    void rotate(String secret, Map<String, String> data) {
+        kubelet.api.send(
+                "PATCH",
+                "/api/v1/namespaces/" + namespace + "/secrets/" + secret,
+                JsonMapper.shared().writeValueAsString(Map.of("stringData", data)));
+    }
+
+    Map<String, String> configMap() {
+        return kubelet.api.data(namespace, "configmaps", "mqtt-dq", false);
+    }
+
+    PodProcess pod(int ordinal) {
+        return await("pod " + ordinal)
+                .until(() -> kubelet.pod(namespace, "mqtt-dq-" + ordinal), Optional::isPresent)
+                .orElseThrow();
+    }
+
+    /** Kills the container of pod 0, and waits until it is ready again. */
+    void crash() {
+        pod(0).kill();
+        await("the restart").until(pod(0)::isReady);
+    }
+
+    /** The output of a pod or Job, by the last part of its name. */
+    String log(String suffix) {
+        return Shell.read(Shell.log(namespace + ".mqtt-dq-" + suffix));
+    }
+
+    JsonNode get(int ordinal, String resource) {
+        return JsonMapper.shared()
+                .readTree(await(resource)
+                        .until(() -> pod(ordinal).get(8080, API + resource, credentials), Optional::isPresent)
+                        .orElseThrow());
+    }
+
+    void awaitSetting(String pointer, String value) {
+        await().untilAsserted(() -> assertThat(get(0, "/config").at(pointer).asString(""))
+                .as(pointer)
+                .isEqualTo(value));
+    }
+
+    void awaitHealthy(int replicas) {
+        await().untilAsserted(() -> {
+            JsonNode status = get(0, "/status");
+            assertThat(status.get("status").asString())
+                    .as(() -> get(0, "/stats").toString())
+                    .isEqualTo("ok");
+            assertThat(status.path("config_problems")).isEmpty();
+            assertThat(status.at("/cluster/responded_nodes")).hasSize(replicas);
+        });
+    }
+
+    /** Waits until this pod stores messages of the queue. */
+    void awaitQueueBacklog(int ordinal) {
+        await().untilAsserted(
+                        () -> assertThat(metrics(ordinal)).containsPattern("mqtt_dq_queue_messages\\{.*} [1-9]\\d"));
+    }
+
+    String metrics(int ordinal) {
+        return pod(ordinal).get(8081, "/actuator/prometheus", "").orElse("");
+    }
+
+    void awaitEvent(String reason, String text) {
+        String path = "/api/v1/namespaces/" + namespace + "/events?fieldSelector=reason%3D" + reason;
+        await().untilAsserted(() -> assertThat(kubelet.api.get(path).findValuesAsString("message"))
+                .as(reason)
+                .anyMatch(message -> message.contains(text)));
+    }
+}
