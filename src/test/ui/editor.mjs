@@ -22,12 +22,17 @@ async function save() {
 
 /** By keyboard alone: from nothing to a message that arrives. */
 async function makesTheFirstBridge() {
-  const remote = await stage('first');
+  const [remote, local] = (await stage('first')).split(' ');
   await page.goto(`${address}/ui/`);
   await page.locator('#first-server:focus').waitFor();
   await page.keyboard.type(remote);
   await press(button('Test connection'));
-  await page.getByText('accepted; takes').waitFor();
+  await page.getByText('accepted; up to').waitFor();
+  await page.getByLabel('Local address').fill(local);
+  await page.getByLabel('Local user name').fill('site');
+  await page.getByLabel('Local password').fill('local-secret');
+  await press(button('Test local connection'));
+  await page.getByText('accepted; up to').nth(1).waitFor();
   await reach(page.getByLabel('Topics'));
   await page.keyboard.type('devices/#');
   await look('remote-and-bridge');
@@ -36,6 +41,9 @@ async function makesTheFirstBridge() {
   await page.getByRole('heading', {name: 'The remote acknowledged the message'}).waitFor();
   await page.getByText('cloud accepted it as devices/test').waitFor();
   await look('message');
+  const saved = (await (await page.request.get(`${api}/config`)).json()).bridges['to-cloud'];
+  assert.equal(saved.proto_ver, 'v5');
+  assert.match(saved.clientid_prefix, /^dq-[0-9a-f]+-$/);
 }
 
 async function refusesAtTheField() {
@@ -87,7 +95,7 @@ async function triesAConnectionThatIsNotSaved() {
   await field('remotes.backup.server').fill('127.0.0.1:3');
   await button('Test connection').click();
   await page.getByText(/Connection refused/).waitFor();
-  await page.getByText(/See whether the broker listens on this port/).waitFor();
+  await page.getByText(/Check that the broker listens on this port/).waitFor();
   await picture('trial');
   await field('remotes.backup.server').fill('backup.example:1883');
 }

@@ -77,6 +77,8 @@ function Head({bridge, settings, act}) {
       ${settings && html`<${Route} settings=${settings} />`}
       ${concern ? html`<div class="reason"><${Trouble} concern=${concern} /></div>`
         : bridge.status_reason && html`<p class="reason">${bridge.status_reason}.</p>`}
+      ${(bridge.warnings ?? []).filter(({message}) => !bridge.status_reason?.includes(message)).map(({message, advice}) => html`
+        <p key=${message} class="reason partial">${message}. ${advice && `${advice}.`}</p>`)}
       <${Confirm} open=${asked} title=${paused ? `Resume ${name}?` : `Pause ${name}?`}
                   action=${paused ? 'Resume' : 'Pause'} onClose=${() => setAsked(false)} onConfirm=${confirm}>
         ${paused

@@ -9,7 +9,17 @@ import {Trouble} from './troubles.js';
 const START = {
   remote: 'cloud', server: '', username: '', password: '', tls: false,
   bridge: 'to-cloud', filter_topic: '', remote_topic: '${topic}',
+  local_server: '', local_username: '', local_password: '',
 };
+
+/** Sites that share a client ID disconnect each other. Short enough for MQTT 3.1.1's 23 characters, also in a cluster. */
+const CLIENT_ID_PREFIX = `dq-${crypto.getRandomValues(new Uint32Array(1))[0].toString(16)}-`;
+
+const SOURCE = [
+  ['local_server', 'Local address', 'Defaults to localhost:1883'],
+  ['local_username', 'Local user name', 'Leave empty for anonymous access'],
+  ['local_password', 'Local password', 'Not shown again after saving', {type: 'password', autocomplete: 'new-password'}],
+];
 
 const NAME = {required: true, pattern: '[A-Za-z0-9_\\-]+'};
 
@@ -33,7 +43,7 @@ function begun({remotes}) {
 }
 
 /** The configuration with what was typed. */
-function filled(tree, {remote, server, username, password, tls, bridge, filter_topic, remote_topic}, withBridge) {
+function filled(tree, {remote, server, username, password, tls, bridge, filter_topic, remote_topic, ...source}, version) {
   const before = tree.remotes[remote] ?? {};
   const next = withItem(tree, 'remotes', remote, {
     ...before, server,
@@ -41,7 +51,13 @@ function filled(tree, {remote, server, username, password, tls, bridge, filter_t
     ...password && {password},
     ...tls !== (before.ssl?.enable === true) && {ssl: {verify: 'verify_peer', ...before.ssl, enable: tls}},
   });
-  return withBridge ? withItem(next, 'bridges', bridge, {remote, filter_topic, remote_topic}) : next;
+  const local = Object.entries(source).filter(([, value]) => value).map(([key, value]) => [key.replace('local_', ''), value]);
+  if (local.length > 0) {
+    next.local = Object.fromEntries(local);
+  }
+  return withItem(next, 'bridges', bridge, {
+    remote, filter_topic: filter_topic || 'mqtt-dq/test', remote_topic, proto_ver: version, clientid_prefix: CLIENT_ID_PREFIX,
+  });
 }
 
 /** Makes the first remote and the first bridge; then {@link FirstMessage} has a message arrive. */
@@ -55,18 +71,28 @@ export function FirstRun() {
       setConfig(found);
     }, setRefusal);
   }, []);
-  const send = (request, withBridge) => {
+  const send = (request, version) => {
     const {base: {generation, source, tag}, tree} = config;
-    return request({generation, source, ...filled(tree, values, withBridge)}, tag);
+    return request({generation, source, ...filled(tree, values, version)}, tag);
   };
-  const [result, run] = useTrial(() => send(tree => api.testRemote(values.remote, tree), false));
+  // Only MQTT 5 reports rejected messages, so it is preferred. 3.1.1 is the safe choice if it cannot be confirmed.
+  const negotiate = async () => {
+    const test = version => send(tree => api.testRemote(values.remote, tree), version);
+    const newest = await test('v5');
+    return newest.ok ? {...newest, version: 'v5'} : {...newest.steps.at(-1).step === 'mqtt' ? await test('v4') : newest, version: 'v4'};
+  };
+  const [result, run] = useTrial(negotiate);
+  const [localResult, testLocal] = useTrial(() => send(tree => api.testRemote('local', tree), 'v5'));
+  const [saving, setSaving] = useState(false);
   const save = async event => {
     event.preventDefault();
+    setSaving(true);
     try {
-      await send(api.replace, true);
+      await send(api.replace, (await negotiate()).version);
       location.hash = `#/first/${values.bridge}`;
     } catch (failure) {
       setRefusal(failure);
+      setSaving(false);
     }
   };
   if (!config) {
@@ -99,10 +125,17 @@ export function FirstRun() {
         <${Steps} result=${result} />
       </fieldset>
       <fieldset class="card">
-        <legend>2. Bridge</legend>
+        <legend>2. Local broker</legend>
+        <p class="muted">Leave these empty to keep the current settings. Otherwise they replace the file's local section.</p>
+        <div class="form">${fields(SOURCE)}</div>
+        <button type="button" disabled=${!values.server || localResult?.running} onClick=${testLocal}>Test local connection</button>
+        <${Steps} result=${localResult} />
+      </fieldset>
+      <fieldset class="card">
+        <legend>3. Bridge</legend>
         <div class="form">${fields(BRIDGE)}</div>
       </fieldset>
-      <div class="actions"><button class="primary">Create bridge and send a test message</button></div>
+      <div class="actions"><button class="primary" disabled=${saving}>${saving ? 'Connecting …' : 'Create bridge and send a test message'}</button></div>
     </form>`;
 }
 
@@ -123,7 +156,7 @@ function ByHand({why}) {
       <h2>No bridges yet</h2>
       <p>${why}. To create bridges here, start the service with a writable configuration file:</p>
       <pre tabindex="0">${`touch bridges.conf
-java -jar mqtt-dq.jar --mqtt-dq.config-file=bridges.conf`}</pre>
+java -jar mqtt-dq.jar --config=bridges.conf`}</pre>
       <p>You can also edit the file directly. A bridge starts as soon as you save it:</p>
       <pre tabindex="0">${`remotes {
   cloud { server = "broker.example.com:1883" }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.MqttDqApplication;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.RequiresPrograms;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -47,33 +46,40 @@ class EditorIT {
 
     @Test
     void makesTheFirstBridgeAndChangesTheFileOnceItWasShownWhatThatDoes() throws Exception {
-        Path file = Files.createFile(directory.resolve("bridges.conf"));
-        try (Mosquitto local = Mosquitto.started();
+        Path file = directory.resolve("data/mqtt-dq.conf");
+        try (Mosquitto local = Mosquitto.builder().user("site", "local-secret").build();
                 Mosquitto remote = Mosquitto.started();
-                ConfigurableApplicationContext service = start(file, local.port())) {
+                ConfigurableApplicationContext service = start()) {
+            local.start();
             int port = service.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
 
             Browser.run(
                     "editor.mjs",
                     port,
-                    name -> name.equals("first") ? "127.0.0.1:" + remote.port() : FILE.formatted(disabledBridges(200)));
+                    name -> name.equals("first")
+                            ? remote.address() + " " + local.address()
+                            : FILE.formatted(disabledBridges(200)));
         }
 
         assertThat(file)
                 .content()
-                .contains("max_inflight", "48", "kept-secret", "typed-over", "backup.example:1883")
+                .contains(
+                        "# Kept by hand so far",
+                        "max_inflight",
+                        "48",
+                        "kept-secret",
+                        "typed-over",
+                        "backup.example:1883")
                 .doesNotContain("******", "old-secret", "lab/#");
     }
 
-    private ConfigurableApplicationContext start(Path file, int localPort) {
+    private ConfigurableApplicationContext start() {
         return new SpringApplicationBuilder(MqttDqApplication.class)
                 .run(
                         "--server.port=0",
                         "--management.server.port=0",
                         "--spring.cloud.kubernetes.enabled=false",
                         "--mqtt-dq.data-dir=" + directory.resolve("data"),
-                        "--mqtt-dq.config-file=" + file,
-                        "--mqtt-dq.local.server=127.0.0.1:" + localPort,
                         "--spring.security.user.name=" + ApiTest.USER,
                         "--spring.security.user.password=" + ApiTest.PASSWORD);
     }

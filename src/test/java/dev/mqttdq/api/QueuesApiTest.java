@@ -1,6 +1,7 @@
 package dev.mqttdq.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.queues.QueueRefusedException;
 import dev.mqttdq.queues.QueueRefusedException.Kind;
@@ -454,6 +455,14 @@ class QueuesApiTest {
                 put("/queue/a", "{\"limits\": {\"max_message_count\": 1, \"max_shard_message_count\": 2}}"),
                 400,
                 "BAD_REQUEST");
+    }
+
+    @Test
+    void theAuditLogNamesACreatedQueue() throws Exception {
+        create("audited");
+
+        await().untilAsserted(() ->
+                assertThat(http.get(PluginApi.BASE + "/audit").body()).contains("POST /queues audited"));
     }
 
     private void create(String name) throws Exception {

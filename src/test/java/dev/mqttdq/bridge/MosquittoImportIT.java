@@ -87,6 +87,33 @@ class MosquittoImportIT {
         }
     }
 
+    /** The manual's procedure for bidirectional topics: mosquitto's bridge is gone before the service starts. */
+    @Test
+    void switchingOverCausesNoLoop() throws Exception {
+        try (Mosquitto cloud = Mosquitto.started()) {
+            try (Mosquitto before = Mosquitto.builder()
+                    .lines(
+                            "connection cloud",
+                            "address " + cloud.address(),
+                            "notifications false",
+                            "topic shared/# both 2 plant/ common/")
+                    .build()) {
+                before.start();
+                await().until(() -> count(cloud, "Sending SUBACK to ") > 0);
+            }
+            try (Mosquitto site = Mosquitto.started();
+                    InProcessService service = InProcessService.start(directory, imported(site, cloud))) {
+                List.of("cloud-out-2", "cloud-in-2").forEach(service.status()::awaitOk);
+
+                assertThat(traffic(site, cloud, List.of()))
+                        .allSatisfy(seen -> assertThat(seen)
+                                .filteredOn(line -> line.matches("\\w+/shared/[xy] .*"))
+                                .hasSize(6)
+                                .doesNotHaveDuplicates());
+            }
+        }
+    }
+
     private static long count(Mosquitto broker, String part) {
         return broker.log().lines().filter(line -> line.contains(part)).count();
     }

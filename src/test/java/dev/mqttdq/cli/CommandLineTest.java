@@ -42,7 +42,7 @@ class CommandLineTest {
         assertThat(run("check", file(GOOD))).isEqualTo(CommandLine.OK);
 
         assertThat(text(out)).endsWith("is valid (bridges: 2, remotes: 1)\n");
-        assertThat(text(err)).startsWith("warning: bridges.all.buffer_pool_size is no multiple of pool_size");
+        assertThat(text(err)).startsWith("warning: bridges.all.buffer_pool_size is not a multiple of pool_size");
     }
 
     @Test

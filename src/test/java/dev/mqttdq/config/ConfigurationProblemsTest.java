@@ -42,7 +42,7 @@ class ConfigurationProblemsTest {
                         "bridges.b.filter_topic: is required",
                         "bridges.b.remote_topic: is required",
                         "remotes.r.server: must be host:port without a scheme",
-                        "remotes.r.ssl.keyfile: is required beside ssl.certfile",
+                        "remotes.r.ssl.keyfile: is required with ssl.certfile",
                         "remote: unknown key, the nearest known one is 'remotes'");
         assertThat(sources.problems()).hasSize(13);
     }
@@ -231,7 +231,7 @@ class ConfigurationProblemsTest {
     void passwordNeedsUsernameBeforeMqtt5() {
         assertThat(ConfigurationSources.valid("proto_ver = v4", "password = p").problems())
                 .singleElement()
-                .hasToString("remotes.r.password: must not be set without username where bridges.b.proto_ver is v4");
+                .hasToString("remotes.r.password: must not be set without username if bridges.b.proto_ver is v4");
         assertThat(ConfigurationSources.valid("proto_ver = v3", "password = p").problems())
                 .hasSize(1);
         assertThat(ConfigurationSources.valid("proto_ver = v5", "password = p").problems())

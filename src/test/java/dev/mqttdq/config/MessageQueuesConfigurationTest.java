@@ -249,7 +249,7 @@ class MessageQueuesConfigurationTest {
                 "gc_interval = 1ms                           | queues.gc_interval: must be a duration",
                 "max_queue_count = 0                         | queues.max_queue_count: must be an integer from 1",
                 "lisener.port = 1                            | queues.lisener.port: unknown key",
-                "auto_create.regular = { }                   | queues.auto_create: must not make both kinds of queues",
+                "auto_create.regular = { }                   | queues.auto_create: must not create both kinds of queues",
                 "auto_create { regular = 3, lastvalue = false } | queues.auto_create.regular: must be true or false",
                 "auto_create.lastvalue.topic_filter = a      | queues.auto_create.lastvalue.topic_filter: unknown key",
                 "auto_create.last = false                    | queues.auto_create.last: unknown key",
@@ -337,7 +337,7 @@ class MessageQueuesConfigurationTest {
                         .problems())
                 .extracting(Problem::toString)
                 .containsExactlyInAnyOrder(
-                        "queues.enable: must not be false where queues are declared, not 'false'",
+                        "queues.enable: must not be false if queues are declared, not 'false'",
                         "queues.max_queue_count: must be at least the number of declared queues, which is 2, not '1'");
     }
 
@@ -393,7 +393,7 @@ class MessageQueuesConfigurationTest {
     void noQueueWasOneThatThereIs() {
         assertThatThrownBy(ConfigurationSources.hocon(
                         "queues.declare { a { topic_filter = t }, b { topic_filter = t, renamed_from = a } }")::load)
-                .hasMessageContaining("queues.declare.b.renamed_from: must be no queue that there is");
+                .hasMessageContaining("queues.declare.b.renamed_from: must not name a declared queue");
     }
 
     @Test

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
@@ -28,9 +29,22 @@ public final class Demo {
         RemoteSite remote = new RemoteSite(preferred(1884), DIRECTORY.resolve("remote-down"));
         remote.printArrivals("up/#");
 
-        SpringApplication service = new SpringApplication(MqttDqApplication.class);
-        service.setDefaultProperties(settings(local, remote, restPort));
-        ConfigurableApplicationContext context = service.run(args);
+        // As arguments, because application.yaml overrides default properties.
+        String[] arguments = Stream.concat(
+                        settings(local, remote, restPort).entrySet().stream()
+                                .filter(setting -> Stream.of(args)
+                                        .noneMatch(argument -> argument.startsWith("--" + setting.getKey() + "=")))
+                                .map(setting -> "--" + setting),
+                        Stream.of(args))
+                .toArray(String[]::new);
+        ConfigurableApplicationContext context;
+        try {
+            context = SpringApplication.run(MqttDqApplication.class, arguments);
+        } catch (RuntimeException e) {
+            // Spring has logged the cause. The brokers' threads would keep the process alive.
+            System.exit(1);
+            throw e;
+        }
 
         ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor(Demo::daemon);
         Devices devices = new Devices(local);
@@ -39,13 +53,17 @@ public final class Demo {
         every(1000, depth::print, clock);
         every(250, remote::obeyFile, clock);
 
-        System.out.print(welcome(local, remote, restPort));
+        System.out.print(welcome(
+                local, remote, context.getEnvironment().getRequiredProperty("local.server.port", Integer.class)));
         remote.obeyEnter();
     }
 
     private static Map<String, Object> settings(EmbeddedBroker local, RemoteSite remote, int restPort) {
         return Map.ofEntries(
                 Map.entry("server.port", restPort),
+                Map.entry("server.address", "127.0.0.1"),
+                Map.entry("management.server.address", "127.0.0.1"),
+                Map.entry("mqtt-dq.queues.listener.enabled", false),
                 Map.entry("management.server.port", preferred(8081)),
                 Map.entry("spring.security.user.name", "demo"),
                 Map.entry("spring.security.user.password", "demo"),
@@ -66,14 +84,14 @@ public final class Demo {
 
                 ------------------------------------------------------------------------------------------
                  Three devices publish to devices/<name>/temperature at the local broker  %s.
-                 The bridge "demo" sends it on as up/devices/<name>/temperature to the remote %s.
+                 The bridge "demo" forwards them as up/devices/<name>/temperature to the remote %s.
 
-                 Page      http://localhost:%d/ (user demo, password demo)
+                 Web UI    http://localhost:%d/ (user demo, password demo)
                  Status    curl -u demo:demo http://localhost:%d/api/v5/plugin_api/emqx_bridge_mqtt_dq/stats
-                 Remote    press Enter to take it away, and again to bring it back
+                 Outage    press Enter to disconnect the remote, and again to restore it
                            (without a terminal: touch %s, and rm it)
-                 Publish   your own: mosquitto_pub -p %d -q 1 -t devices/me/hello -m hi
-                 End       Ctrl-C
+                 Publish   mosquitto_pub -p %d -q 1 -t devices/me/hello -m hi
+                 Quit      Ctrl-C
                 ------------------------------------------------------------------------------------------
 
                 """.formatted(local.address(), remote.address(), restPort, restPort, remote.file(), local.port());

@@ -67,10 +67,10 @@ final class RemoteSite {
         down = wanted;
         if (down) {
             link.refuse();
-            System.out.println("   the remote is away: messages stay on disk. Enter brings it back.");
+            System.out.println("   Outage started: messages are queued on disk. Press Enter to end it.");
         } else {
             link.accept();
-            System.out.println("   the remote is back: the queue drains at the next attempt.");
+            System.out.println("   Outage ended: the backlog drains when the bridge reconnects.");
         }
     }
 

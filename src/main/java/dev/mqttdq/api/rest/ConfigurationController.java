@@ -3,6 +3,7 @@ package dev.mqttdq.api.rest;
 import dev.mqttdq.api.ApiErrors;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.security.AuditLog;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.BridgeSnapshot;
@@ -38,6 +39,8 @@ import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.context.request.RequestAttributes;
+import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.server.ResponseStatusException;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -95,6 +98,8 @@ class ConfigurationController {
         List<BridgeSnapshot> before = operations.bridges();
         ConfigurationWriter.Change change = dryRun ? writer.preview(text, expected) : writer.write(text, expected);
         ConfigurationDiff diff = change.diff();
+        RequestContextHolder.currentRequestAttributes()
+                .setAttribute(AuditLog.WHAT, "(" + diff + ")", RequestAttributes.SCOPE_REQUEST);
         return PluginApi.json(PluginApi.object()
                 .put("generation", change.generation())
                 .put("dry_run", dryRun)

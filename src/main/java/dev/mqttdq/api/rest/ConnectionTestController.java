@@ -85,6 +85,9 @@ class ConnectionTestController {
         Configuration configuration =
                 text.isBlank() ? configurations.current().configuration() : writer.candidateOf(text);
         BrokerSettings settings = configuration.remotes().get(remote);
+        if (settings == null && remote.equals(BrokerSettings.LOCAL)) {
+            settings = configuration.local();
+        }
         if (settings == null) {
             throw new ResponseStatusException(HttpStatus.NOT_FOUND, "Remote not found");
         }
@@ -92,10 +95,13 @@ class ConnectionTestController {
         Optional<BridgeSettings> user = configuration.bridges().values().stream()
                 .filter(bridge -> bridge.remote().name().equals(remote))
                 .findFirst();
-        SessionSettings session = session(
-                settings,
-                user.map(BridgeSettings::protoVer).orElse(ProtocolVersion.V5),
-                user.map(BridgeSettings::clientidPrefix).orElse("mqtt-dq-"));
+        SessionSettings session = settings.isLocal()
+                ? session(settings, settings.protoVer(), settings.clientidPrefix())
+                        .negotiatingVersion()
+                : session(
+                        settings,
+                        user.map(BridgeSettings::protoVer).orElse(ProtocolVersion.V5),
+                        user.map(BridgeSettings::clientidPrefix).orElse("mqtt-dq-"));
         byte[] payload = "mqtt-dq test message".getBytes(StandardCharsets.UTF_8);
         return inTurn(() -> ConnectionTrial.run(network, session, topic, payload, nanoTime));
     }

@@ -3,6 +3,7 @@ package dev.mqttdq.api.rest;
 import dev.mqttdq.api.ApiErrors;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.security.AuditLog;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.MessageQueueSettings;
@@ -121,6 +122,7 @@ class QueuesController {
         MessageQueueSettings settings = fromPeer
                 ? MessageQueueReader.stored(body)
                 : MessageQueueReader.created(body, configured().queues());
+        request.setAttribute(AuditLog.WHAT, settings.name());
         String former = settings.renamedFrom();
         if (!fromPeer && former != null && routing.exists(former, request)) {
             throw new QueueRefusedException(
@@ -264,6 +266,7 @@ class QueuesController {
     ResponseEntity<Void> replaceOptions(HttpServletRequest request) throws IOException {
         Map<String, Object> body = body(request);
         ignoreEmqxFields(body);
+        request.setAttribute(AuditLog.WHAT, body.keySet());
         queues.options(
                 MessageQueueReader.options(queues.options(), body, configured().queues()));
         List<String> failed = new ArrayList<>();

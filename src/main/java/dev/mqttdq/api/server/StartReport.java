@@ -3,11 +3,14 @@ package dev.mqttdq.api.server;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.queues.MessageQueues;
 import jakarta.annotation.PreDestroy;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.web.server.Ssl;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
@@ -40,11 +43,21 @@ class StartReport {
                 state.source(),
                 configuration.dataDir().toAbsolutePath());
         log.info(
-                "Web UI and REST API on port {}, health and metrics on port {}; bridges: {}, message queues: {}",
-                environment.getProperty("local.server.port"),
+                "Web UI and REST API at {} (user {}), health and metrics on port {}; bridges: {}, message queues: {}",
+                url(),
+                environment.getProperty("spring.security.user.name", "user"),
                 environment.getProperty("local.management.port"),
                 configuration.bridges().size(),
                 queues.queues().size());
+    }
+
+    private String url() {
+        boolean tls = Ssl.isEnabled(
+                Binder.get(environment).bind("server.ssl", Ssl.class).orElse(null));
+        String host = environment.getProperty("server.address", "").replaceFirst("^[0.:]*$", "localhost");
+        return (tls ? "https://" : "http://")
+                + new ServerAddress(host, environment.getProperty("local.server.port", Integer.class, 0))
+                + environment.getProperty("server.servlet.context-path", "") + "/ui/";
     }
 
     @PreDestroy

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.springframework.format.annotation.DurationFormat.Style;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 
@@ -87,7 +88,7 @@ public final class Spellings {
         }
     }
 
-    /** Returns the wanted settings, spelled as in the present ones wherever both mean the same. Explicit defaults are kept. */
+    /** Returns the wanted settings, spelled as in the present ones wherever both mean the same. Defaults are neither added nor removed. */
     public static Map<String, Object> retain(
             Settings<?> settings, Map<String, Object> present, Map<String, Object> wanted) {
         Map<String, Object> result = new LinkedHashMap<>(wanted);
@@ -103,9 +104,19 @@ public final class Spellings {
                     && setting.form() == Setting.Form.VALUE
                     && meanTheSame(setting, before, wanted.getOrDefault(key, setting.byDefault()))) {
                 result.put(key, before);
+            } else if (before == null && isRedundant(setting, wanted.get(key))) {
+                result.remove(key);
             }
         });
         return result;
+    }
+
+    /** The default key expression depends on other settings, and any field of {@code auto_create} switches it on. */
+    private static boolean isRedundant(Setting setting, @Nullable Object value) {
+        return value != null
+                && setting.form() == Setting.Form.VALUE
+                && !setting.key().matches("key_expression|queues\\..*")
+                && meanTheSame(setting, value, setting.byDefault());
     }
 
     private static boolean meanTheSame(Setting setting, Object one, Object other) {

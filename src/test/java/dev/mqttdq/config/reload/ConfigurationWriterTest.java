@@ -141,13 +141,13 @@ class ConfigurationWriterTest {
          "remotes": {"r": {"server": "h:1883", "username": "u", "password": "******"}},
          "bridges": {
            "a": {"remote": "r", "filter_topic": ["a/#", "b"], "remote_topic": "${topic}"},
-           "z": {"remote": "r", "filter_topic": "z/#", "remote_topic": "up", "max_inflight": 20, "queue": {"max_age": 604800000}}}}
+           "z": {"remote": "r", "filter_topic": "z/#", "remote_topic": "up", "max_inflight": 20, "keepalive_s": 60, "queue": {"max_age": 604800000}}}}
         """, Optional.empty());
 
         assertThat(fixture.file)
                 .content()
                 .startsWith(text.substring(0, text.indexOf("10")) + "20\n")
-                .doesNotContain("old");
+                .doesNotContain("old", "keepalive_s");
         assertThat(fixture.service.current().bridges()).containsOnlyKeys("a", "z");
     }
 
