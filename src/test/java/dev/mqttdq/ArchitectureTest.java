@@ -45,6 +45,7 @@ class ArchitectureTest {
             List.of("lifecycle"),
             List.of("bridge", "queues"),
             List.of("cluster"),
+            List.of("verify"),
             List.of("api", "cli"));
 
     @ParameterizedTest

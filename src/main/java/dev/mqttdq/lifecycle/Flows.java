@@ -80,6 +80,14 @@ public class Flows extends IntegrationGraphServer {
                 .register();
     }
 
+    /** Any other flow. Not started yet, because starting may block. */
+    public synchronized IntegrationFlowRegistration register(String name, IntegrationFlow flow) {
+        return context.registration(flow)
+                .id(name + "-" + ++generation)
+                .autoStartup(false)
+                .register();
+    }
+
     /** Stops a flow and forgets it. */
     public synchronized void remove(IntegrationFlowRegistration flow) {
         flow.destroy();

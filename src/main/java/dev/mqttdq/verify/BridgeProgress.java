@@ -1,0 +1,65 @@
+package dev.mqttdq.verify;
+
+import dev.mqttdq.bridge.BridgeOperations;
+import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.bridge.BridgeStatus;
+import dev.mqttdq.bridge.TestMessage;
+import dev.mqttdq.bridge.UnknownBridgeException;
+import dev.mqttdq.cluster.ClusterView;
+import dev.mqttdq.cluster.ClusterViews;
+import java.nio.charset.StandardCharsets;
+
+/** The bridge's own account of a probe's messages. It explains a failure, and is the only evidence without a subscriber. */
+final class BridgeProgress {
+
+    private final String bridge;
+    private final ClusterViews cluster;
+    private final TestMessage last;
+    private final BridgeSnapshot before;
+
+    BridgeProgress(String bridge, BridgeOperations bridges, ClusterViews cluster) {
+        this.bridge = bridge;
+        this.cluster = cluster;
+        last = bridges.follow(bridge);
+        before = snapshot(cluster.current());
+    }
+
+    /** The payload for the last message. A bridge sends a topic in order, so its acknowledgement comes last. */
+    String lastPayload() {
+        return new String(last.payload(), StandardCharsets.UTF_8);
+    }
+
+    boolean isAcknowledged(int count) {
+        if (last.stored().isDone()) {
+            return last.taken().isDone();
+        }
+        // Another instance may have received the last message. Then only the counters can tell.
+        ClusterView view = cluster.current();
+        BridgeSnapshot now = snapshot(view);
+        return view.responded().size() > 1
+                && now.status() == BridgeStatus.OK
+                && now.drop() == before.drop()
+                && now.dequeue() >= before.enqueue() + count;
+    }
+
+    /** Why the messages are not acknowledged. */
+    String obstacle() {
+        BridgeSnapshot now = snapshot(cluster.current());
+        if (now.deadLetters() > before.deadLetters()) {
+            return "The bridge dead-lettered a message: " + now.lastDeadLetter();
+        }
+        if (now.statusReason() != null) {
+            return "The bridge reports: " + now.statusReason();
+        }
+        long backlog = now.enqueue() - now.dequeue();
+        if (last.stored().isDone() || backlog > 0) {
+            return "The bridge has not delivered the messages yet; its backlog is " + backlog
+                    + ". Retry with a longer timeout";
+        }
+        return "The messages did not reach the bridge. Check that the source broker's ACL allows publishing and reading the topic";
+    }
+
+    private BridgeSnapshot snapshot(ClusterView view) {
+        return view.bridge(bridge).orElseThrow(() -> new UnknownBridgeException(bridge));
+    }
+}

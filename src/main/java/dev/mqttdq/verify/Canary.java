@@ -1,0 +1,158 @@
+package dev.mqttdq.verify;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.verify.Verification.Outcome;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.stereotype.Component;
+
+/** Verifies the topics in {@code canary.topics} periodically, on the thread {@code canary}, and exports the last results. */
+@Component
+final class Canary implements SmartLifecycle {
+
+    private static final Logger log = LoggerFactory.getLogger(Canary.class);
+
+    /** Lets bridges connect after a start or a reload. */
+    private static final Duration FIRST_DELAY = Duration.ofSeconds(10);
+
+    private final ConfigurationService configurations;
+    private final Verifier verifier;
+    private final MultiGauge outcomes;
+    private final MultiGauge latencies;
+    private final ScheduledExecutorService thread =
+            Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "canary"));
+    private final Map<Tags, Verification> results = new HashMap<>();
+    private Future<?> schedule = CompletableFuture.completedFuture(null);
+    private volatile boolean running;
+
+    Canary(ConfigurationService configurations, Verifier verifier, MeterRegistry meters) {
+        this.configurations = configurations;
+        this.verifier = verifier;
+        outcomes = MultiGauge.builder("mqtt_dq_canary_outcome")
+                .description("1 for the outcome of the last end-to-end verification")
+                .register(meters);
+        latencies = MultiGauge.builder("mqtt_dq_canary_latency_seconds")
+                .description("End-to-end latency of the last verified canary message")
+                .register(meters);
+        configurations.addListener((before, after, diff) -> {
+            if (!before.canary().equals(after.canary())) {
+                reschedule();
+            }
+        });
+    }
+
+    @Override
+    public void start() {
+        running = true;
+        if (!configurations.current().canary().topics().isEmpty()) {
+            reschedule();
+        }
+    }
+
+    private synchronized void reschedule() {
+        schedule.cancel(false);
+        long interval = configurations.current().canary().interval().toMillis();
+        if (running) {
+            schedule = thread.scheduleWithFixedDelay(
+                    this::runAll, Math.min(interval, FIRST_DELAY.toMillis()), interval, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void runAll() {
+        Configuration configuration = configurations.current();
+        Set<Tags> configured = new HashSet<>();
+        for (String topic : configuration.canary().topics()) {
+            List<BridgeSettings> bridges = configuration.bridges().values().stream()
+                    .filter(bridge -> bridge.enable()
+                            && bridge.filterTopic().matches(topic)
+                            && !bridge.excluded().matches(topic))
+                    .toList();
+            if (bridges.isEmpty()) {
+                log.warn("Canary: no enabled bridge forwards '{}'. Correct canary.topics", Printable.of(topic));
+            }
+            for (BridgeSettings bridge : bridges) {
+                Tags tags = Tags.of("bridge", bridge.name(), "topic", topic);
+                configured.add(tags);
+                if (running) {
+                    run(
+                            new Verifier.Request(
+                                    bridge.name(),
+                                    topic,
+                                    1,
+                                    configuration.canary().timeout(),
+                                    true),
+                            tags);
+                }
+            }
+        }
+        results.keySet().retainAll(configured);
+        export();
+    }
+
+    private void run(Verifier.Request request, Tags tags) {
+        try {
+            Verification result = verifier.verify(request);
+            Verification previous = results.put(tags, result);
+            if (running && (previous == null || previous.outcome() != result.outcome())) {
+                log.atLevel(result.outcome() == Outcome.FAILED ? Level.WARN : Level.INFO)
+                        .log(
+                                "Canary of bridge {} on '{}': {}{}",
+                                request.bridge(),
+                                Printable.of(request.topic()),
+                                result.outcome().label(),
+                                result.reason() == null ? "" : ". " + result.reason());
+            }
+        } catch (RuntimeException e) {
+            // An exception would cancel the schedule.
+            log.warn("Canary of bridge {} skipped a run: {}", request.bridge(), e.toString());
+        }
+    }
+
+    private void export() {
+        List<MultiGauge.Row<?>> outcomeRows = new ArrayList<>();
+        List<MultiGauge.Row<?>> latencyRows = new ArrayList<>();
+        results.forEach((tags, result) -> {
+            for (Outcome outcome : Outcome.values()) {
+                outcomeRows.add(
+                        MultiGauge.Row.of(tags.and("outcome", outcome.label()), outcome == result.outcome() ? 1 : 0));
+            }
+            Long latency = result.maxLatencyMs();
+            if (latency != null) {
+                latencyRows.add(MultiGauge.Row.of(tags, latency / 1000.0));
+            }
+        });
+        outcomes.register(outcomeRows, true);
+        latencies.register(latencyRows, true);
+    }
+
+    @Override
+    public synchronized void stop() {
+        running = false;
+        thread.shutdownNow();
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+}

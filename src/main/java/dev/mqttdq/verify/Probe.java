@@ -1,0 +1,181 @@
+package dev.mqttdq.verify;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.config.Route;
+import dev.mqttdq.config.StorageSettings;
+import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.verify.ProbeConnection.Target;
+import dev.mqttdq.verify.Verification.Outcome;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/** One verification: subscribes at the destination, publishes numbered messages at the source, and compares. Used once. */
+final class Probe {
+
+    private static final long POLL_MILLIS = 200;
+
+    /** How long acknowledged messages may take to arrive before the probe looks for a cause. */
+    private static final Duration ARRIVAL_GRACE = Duration.ofSeconds(2);
+
+    private final BridgeSettings bridge;
+    private final Route route;
+    private final Verifier.Request request;
+    private final BridgeProgress progress;
+    private final Flows flows;
+    private final Deadline deadline;
+    private final Tally tally;
+    private final String destination;
+    private final String control;
+    private volatile boolean controlArrived;
+    private int sent;
+
+    Probe(
+            BridgeSettings bridge,
+            Route route,
+            Verifier.Request request,
+            BridgeProgress progress,
+            Flows flows,
+            Deadline deadline) {
+        this.bridge = bridge;
+        this.route = route;
+        this.request = request;
+        this.progress = progress;
+        this.flows = flows;
+        this.deadline = deadline;
+        tally = new Tally(deadline.nanoTime());
+        destination = bridge.remote().called();
+        control = progress.lastPayload() + " control";
+    }
+
+    Verification run() {
+        if (!request.observe()) {
+            return runUnobserved("observation is disabled");
+        }
+        Target target = new Target(
+                bridge.remote(), bridge.protoVer(), bridge.clientidPrefix(), bridge.remoteTopic(request.topic()));
+        Deadline setup = deadline.half();
+        try (ProbeConnection observer = ProbeConnection.open(target, flows, setup)) {
+            observer.subscribe(this::arrived, setup);
+            return publish().orElseGet(() -> observe(observer));
+        } catch (IOException e) {
+            return runUnobserved(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void arrived(String payload) {
+        if (payload.equals(control)) {
+            controlArrived = true;
+        }
+        tally.arrived(payload);
+    }
+
+    private Verification runUnobserved(String why) {
+        return publish()
+                .orElseGet(() -> waitFor(() -> progress.isAcknowledged(sent), deadline)
+                        ? unverified(why)
+                        : failed(progress.obstacle()));
+    }
+
+    /** Returns a result only if publishing fails. */
+    private Optional<Verification> publish() {
+        BrokerSettings source = bridge.source();
+        // These settings drop all but the last of a topic's messages on purpose.
+        boolean thinned = bridge.queue().keep() == StorageSettings.Keep.LATEST
+                || !bridge.topicInterval().isZero();
+        int count = thinned ? 1 : request.count();
+        Target target = new Target(source, ProtocolVersion.V4, source.clientidPrefix(), request.topic());
+        try (ProbeConnection publisher = ProbeConnection.open(target, flows, deadline)) {
+            for (; sent < count; sent++) {
+                String payload = progress.lastPayload() + (sent == count - 1 ? "" : " " + (sent + 1) + "/" + count);
+                tally.publishing(payload);
+                Optional<String> refusal = publisher.publish(payload, deadline);
+                if (refusal.isPresent()) {
+                    throw new IOException(refusal.get() + ". Allow the service's account to publish to this topic");
+                }
+            }
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(failed("The probe cannot publish at " + source.called() + ": " + e.getMessage()));
+        }
+    }
+
+    private Verification observe(ProbeConnection observer) {
+        if (!waitFor(() -> isComplete() || progress.isAcknowledged(sent), deadline)) {
+            return failed(progress.obstacle());
+        }
+        return waitFor(this::isComplete, grace()) ? verified() : diagnose(observer);
+    }
+
+    /** Acknowledged messages are missing. Publishing directly shows whether the broker denies writing or reading the topic. */
+    private Verification diagnose(ProbeConnection observer) {
+        Optional<String> refusal;
+        try {
+            refusal = observer.publish(control, deadline.hasPassed() ? grace() : deadline);
+        } catch (IOException e) {
+            return unverified("the connection failed: " + e.getMessage());
+        }
+        if (waitFor(this::isComplete, refusal.isPresent() ? grace() : deadline)) {
+            return verified();
+        }
+        if (controlArrived || tally.delivered() > 0) {
+            return failed("Messages that " + destination
+                    + " acknowledged did not arrive. Check its ACL for the bridge's client IDs, and its log");
+        }
+        boolean bridgeSeesRefusals = bridge.protoVer() == ProtocolVersion.V5 && usesAcknowledgements();
+        if (bridgeSeesRefusals || (refusal.isEmpty() && observer.reportsRefusals())) {
+            return unverified("it sends nothing to the subscriber. Allow the account to read the topic");
+        }
+        return failed(refusal.map(why ->
+                        "The ACL of %s denies publishing to '%s': %s. The bridge's messages are discarded silently. Allow the topic, and use proto_ver = v5 with QoS 1"
+                                .formatted(destination, route.remoteTopic(), why))
+                .orElse(
+                        "No message arrived: the ACL of %s denies publishing or reading '%s'. MQTT 3.1.1 does not report which"
+                                .formatted(destination, route.remoteTopic())));
+    }
+
+    private boolean usesAcknowledgements() {
+        return bridge.remoteQos().apply(Qos.AT_LEAST_ONCE.atMost(bridge.source().subscribeQos())) != Qos.AT_MOST_ONCE;
+    }
+
+    private boolean isComplete() {
+        return tally.delivered() == sent;
+    }
+
+    private Deadline grace() {
+        return Deadline.after(ARRIVAL_GRACE, deadline.nanoTime());
+    }
+
+    /** Always waits once, which also gives duplicates time to arrive. */
+    private static boolean waitFor(BooleanSupplier condition, Deadline until) {
+        do {
+            new CompletableFuture<Boolean>()
+                    .completeOnTimeout(true, POLL_MILLIS, TimeUnit.MILLISECONDS)
+                    .join();
+            if (condition.getAsBoolean()) {
+                return true;
+            }
+        } while (!until.hasPassed() && !Thread.currentThread().isInterrupted());
+        return false;
+    }
+
+    private Verification verified() {
+        return tally.result(route, request.topic(), sent, Outcome.VERIFIED, null);
+    }
+
+    private Verification unverified(String why) {
+        String reason = "The probe cannot observe " + destination + ": " + why
+                + (usesAcknowledgements() ? "" : ". The bridge uses QoS 0, so the messages were only sent");
+        return tally.result(route, request.topic(), sent, Outcome.ACKNOWLEDGED_NOT_VERIFIED, reason);
+    }
+
+    private Verification failed(String reason) {
+        return tally.result(route, request.topic(), sent, Outcome.FAILED, reason);
+    }
+}
