@@ -85,7 +85,11 @@ final class Bridge implements Running {
                 .get();
         outbound = context.flows().outbound(name + "-out", sending, channel);
         connectors = new ConnectorPool(
-                settings, partitions.publishing(), runtime, channel, counters.sending(partitions.deadLetters(), node));
+                settings,
+                partitions.publishing(),
+                runtime,
+                channel,
+                counters.sending(partitions.deadLetters(), node, context.links()));
         ingress = new IngressAdapter(
                 subscription,
                 context.sessions(),
@@ -228,7 +232,15 @@ final class Bridge implements Running {
         IngressState session = ingress.state();
         boolean stalled = StatusRules.isStalled(idle, buffers);
         return counters.snapshot(
-                now, paused, buffers, sending, deadLetters(), local(session), session.problem(), stalled);
+                now,
+                paused,
+                buffers,
+                sending,
+                deadLetters(),
+                local(session),
+                session.problem(),
+                stalled,
+                connectors.flow());
     }
 
     private BufferSnapshot buffer(int index, PartitionSnapshot partition, long limitBytes) {

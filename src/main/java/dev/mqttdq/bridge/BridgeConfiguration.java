@@ -1,6 +1,7 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;
@@ -40,7 +41,8 @@ class BridgeConfiguration {
                 configurations::isComplete,
                 nanoTime,
                 clock,
-                network);
+                network,
+                new RemoteLinks());
         return new BridgeManager(configurations, context, Times.DEFAULT);
     }
 

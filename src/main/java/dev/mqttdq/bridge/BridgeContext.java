@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.Network;
@@ -26,4 +27,5 @@ record BridgeContext(
         BooleanSupplier mayPurge,
         LongSupplier nanoTime,
         InstantSource wallClock,
-        Network network) {}
+        Network network,
+        RemoteLinks links) {}

@@ -5,6 +5,8 @@ import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.egress.SendingContext;
+import dev.mqttdq.egress.flow.FlowStats;
+import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.SourceMonitor;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.DropReason;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -42,6 +45,7 @@ final class BridgeCounters {
     private final QueueCounters queue = new QueueCounters();
     private final Losses losses = new Losses(queue);
     private final ConcurrentMap<String, Long> retries = new ConcurrentHashMap<>();
+    private final LongAdder bytesSent = new LongAdder();
     private final LongSupplier nanoTime;
     private final MeterRegistry registry;
     private final SourceMonitor source;
@@ -98,8 +102,8 @@ final class BridgeCounters {
     }
 
     /** What the connectors count with. */
-    SendingContext sending(DeadLetters deadLetters, @Nullable String node) {
-        return new SendingContext(retries, this::published, deadLetters, node);
+    SendingContext sending(DeadLetters deadLetters, @Nullable String node, RemoteLinks links) {
+        return new SendingContext(retries, this::published, deadLetters, node, links, bytesSent);
     }
 
     /** Messages without an end, as far as is counted. */
@@ -131,7 +135,8 @@ final class BridgeCounters {
             @Nullable DeadLetters deadLetters,
             Local local,
             @Nullable String problem,
-            boolean stalled) {
+            boolean stalled,
+            FlowStats flow) {
         return new BridgeSnapshot(
                 settings.name(),
                 settings.source().name(),
@@ -159,7 +164,11 @@ final class BridgeCounters {
                 false,
                 settings.enable() ? source.warnings() : List.of(),
                 source.sessionsLost(),
-                source.brokerDrops());
+                source.brokerDrops(),
+                (long) Math.ceil(flow.rttNanos() / 1e6),
+                flow.window(),
+                bytesSent.sum(),
+                flow.bottleneck());
     }
 
     /** The bridge is configured no longer. */

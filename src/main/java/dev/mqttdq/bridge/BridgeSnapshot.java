@@ -8,6 +8,7 @@ import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.ingress.SourceWarning;
 import dev.mqttdq.lifecycle.History;
 import java.time.Instant;
@@ -55,6 +56,10 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param warnings Conditions at the source broker that lose messages or weaken a guarantee, most severe first
  * @param sessionsLost How often the source broker no longer had the session on reconnect
  * @param sourceDropped Messages that the source broker reported as dropped, over all its clients
+ * @param rttMs Smoothed round-trip time of a publish, including queueing, on the slowest connection; 0 if not measured
+ * @param window Messages that may be in flight, over all connections
+ * @param bytesSent MQTT bytes written to the remote, without TCP, TLS and WebSocket overhead
+ * @param bottleneck What limits the rate at which the backlog drains
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.ALWAYS)
@@ -95,6 +100,10 @@ import tools.jackson.databind.annotation.JsonNaming;
     "warnings",
     "sessions_lost",
     "source_dropped",
+    "rtt_ms",
+    "window",
+    "bytes_sent",
+    "bottleneck",
     "buffers",
     "connectors"
 })
@@ -125,7 +134,11 @@ public record BridgeSnapshot(
         boolean incomplete,
         List<SourceWarning> warnings,
         long sessionsLost,
-        long sourceDropped) {
+        long sourceDropped,
+        long rttMs,
+        long window,
+        long bytesSent,
+        Bottleneck bottleneck) {
 
     public BridgeSnapshot {
         dropByReason = occurred(dropByReason);
@@ -178,7 +191,11 @@ public record BridgeSnapshot(
                         .toList(),
                 sessionsLost + other.sessionsLost,
                 // All instances read the same counter.
-                Math.max(sourceDropped, other.sourceDropped));
+                Math.max(sourceDropped, other.sourceDropped),
+                Math.max(rttMs, other.rttMs),
+                window + other.window,
+                bytesSent + other.bytesSent,
+                bottleneck.or(other.bottleneck));
     }
 
     private static <T> @Nullable T either(@Nullable T one, @Nullable T other, BinaryOperator<T> both) {
@@ -233,7 +250,11 @@ public record BridgeSnapshot(
                 incomplete,
                 List.of(),
                 0,
-                0);
+                0,
+                0,
+                0,
+                0,
+                Bottleneck.NONE);
     }
 
     private static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others) {

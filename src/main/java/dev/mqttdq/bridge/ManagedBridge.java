@@ -3,6 +3,7 @@ package dev.mqttdq.bridge;
 import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.ingress.LocalSubscription;
 import dev.mqttdq.ingress.LocalSubscription.Instance;
 import dev.mqttdq.ingress.Selection;
@@ -119,7 +120,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         }
         Local enabled = problem() == null ? Local.OPENING : Local.DISCONNECTED;
         Local local = now.enable() ? enabled : Local.SUBSCRIBED;
-        return counters.snapshot(now, false, List.of(), List.of(), null, local, problem(), false);
+        return counters.snapshot(now, false, List.of(), List.of(), null, local, problem(), false, FlowStats.NONE);
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot.Status;
+import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.retry.PoisonDetector;
 import dev.mqttdq.ingress.SourceWarning;
 import dev.mqttdq.mqtt.TakeoverDetector;
@@ -71,6 +72,11 @@ public final class StatusRules {
         }
         if (error != null && error.contains(PoisonDetector.MARKER)) {
             return "Check the remote's log, quota, ACL rules and message limits; queued messages stay on disk";
+        }
+        if (finding == Finding.OK
+                && bridge.bottleneck() == Bottleneck.WINDOW
+                && bridge.oldestAgeMs() > STALL_LIMIT.toMillis()) {
+            return "The in-flight window limits throughput: set max_inflight = auto";
         }
         return finding == Finding.OK && bridge.fullAt() != null
                 ? "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes"

@@ -34,7 +34,11 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param remoteTopic Topic at the remote; every {@code ${topic}} becomes the topic at the source. Applied when a message is sent.
  * @param enqueueTimeout Disk write latency in milliseconds above which a QoS 1 or 2 message logs a warning. The message is not
  *     lost.
- * @param maxInflight Maximum in-flight messages per connection. The remote's Receive Maximum and the memory budget also apply.
+ * @param maxInflight Maximum in-flight messages per connection. {@code auto} follows the link's bandwidth and round-trip time.
+ *     The remote's Receive Maximum and the memory budget also apply.
+ * @param priority Priority among the bridges to one remote; higher values get most of a saturated link or rate cap.
+ * @param remoteSession {@code persistent} resumes the MQTT session after a reconnect, so that QoS 2 messages in flight are not
+ *     duplicated.
  * @param remoteQos QoS for publishing. {@code ${qos}} keeps the message's QoS; {@code at_most_1} downgrades QoS 2 to QoS 1.
  * @param remoteRetain Retain flag for publishing; {@code ${retain}} keeps the message's flag.
  * @param maxPublishRetries Total attempts before a message is dead-lettered; 0 acts as 1. With -1 attempts are unlimited, and
@@ -71,7 +75,9 @@ public record BridgeSettings(
         @Live @Name("enqueue_timeout_ms") @DefaultValue("5000") @Min(1)
         Duration enqueueTimeout,
 
-        @DefaultValue("32") @Min(1) @Max(65_535) int maxInflight,
+        @Auto @DefaultValue("32") @Min(1) @Max(65_535) int maxInflight,
+        @Quiet @DefaultValue("0") @Min(0) @Max(9) int priority,
+        @DefaultValue("clean") RemoteSession remoteSession,
         @Live @DefaultValue("${qos}") QosRule remoteQos,
         @Live @DefaultValue("${retain}") RetainRule remoteRetain,
         @Live @DefaultValue("-1") @Min(-1) int maxPublishRetries,
@@ -134,5 +140,15 @@ public record BridgeSettings(
         public boolean apply(boolean retain) {
             return this == KEEP ? retain : this == TRUE;
         }
+    }
+
+    public boolean hasAutoWindow() {
+        return maxInflight == 0;
+    }
+
+    /** Whether the MQTT session at the remote survives a reconnect. */
+    public enum RemoteSession {
+        CLEAN,
+        PERSISTENT
     }
 }

@@ -28,6 +28,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param connections Number of connections shared by all bridges that publish to this broker; the broker's limits apply to their
  *     combined traffic. 0 gives each bridge its own {@code pool_size} connections. A bridge with this broker as its
  *     {@code source} opens one more.
+ * @param link Failover, reconnects and bandwidth.
  * @param protocol MQTT version for subscribing: {@code v5}, {@code v4} (3.1.1, which loses the retain flag and properties), or
  *     {@code auto} to try 5 and fall back to 3.1.1. This and the following settings apply to bridges with this broker as their
  *     {@code source}, and to message queues.
@@ -60,6 +61,7 @@ public record BrokerSettings(
         Duration connectTimeout,
 
         @Quiet @DefaultValue("0") @Min(0) int connections,
+        @Name("") LinkSettings link,
 
         @Quiet @Name("proto_ver") @DefaultValue("auto") SourceProtocol protocol,
 
@@ -167,5 +169,57 @@ public record BrokerSettings(
         AUTO,
         V4,
         V5
+    }
+
+    /**
+     * How the network path to a broker is used.
+     *
+     * @param fallbackServers Further {@code host:port} addresses for publishing, tried in turn after a failed connection attempt, with
+     *     the same credentials and TLS settings. Subscriptions use only {@code server}, which holds their session.
+     * @param maxReconnectDelay Maximum reconnect back-off in seconds. Unset: 60, or 10 for subscriptions at the local broker.
+     * @param maxBytesPerSecond Cap on the MQTT bytes per second that all bridges of this instance publish to this broker; 0 for no cap.
+     * @param topicAliases Whether bridges use topic aliases if an MQTT 5 broker offers them.
+     */
+    public record LinkSettings(
+            @Nullable List<ServerAddress> fallbackServers,
+            @Name("max_reconnect_delay_s") @Min(1) @Nullable Duration maxReconnectDelay,
+            @Quiet @DefaultValue("0") @Min(0) long maxBytesPerSecond,
+            @Quiet @DefaultValue("true") boolean topicAliases) {
+
+        public static final LinkSettings DEFAULT = new LinkSettings(null, null, 0, true);
+    }
+
+    /** The server followed by its fallbacks. */
+    public List<ServerAddress> servers() {
+        return link.fallbackServers() == null
+                ? List.of(broker)
+                : Stream.concat(Stream.of(broker), link.fallbackServers().stream())
+                        .toList();
+    }
+
+    public BrokerSettings withServer(ServerAddress server) {
+        return new BrokerSettings(
+                name,
+                server,
+                username,
+                password,
+                ssl,
+                access,
+                profile,
+                profileLimits,
+                connectTimeout,
+                connections,
+                link,
+                protocol,
+                keepalive,
+                clientidPrefix,
+                sessionExpiry,
+                receiveMaximum,
+                maxPacketSize,
+                subscribeQos,
+                retainHandling,
+                watchDrops,
+                shadowsLocal,
+                certificates);
     }
 }

@@ -3,7 +3,11 @@ package dev.mqttdq.egress;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.Profile;
 import dev.mqttdq.egress.flow.AckTimeout;
+import dev.mqttdq.egress.flow.Bottleneck;
+import dev.mqttdq.egress.flow.FlowControl;
+import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.InflightWindow;
+import dev.mqttdq.egress.flow.LinkShare;
 import dev.mqttdq.egress.flow.RateLimit;
 import dev.mqttdq.egress.retry.PoisonDetector;
 import dev.mqttdq.egress.retry.PublishFailure;
@@ -14,6 +18,7 @@ import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
 import dev.mqttdq.mqtt.ConnectionOptions;
@@ -60,6 +65,8 @@ final class Connector implements SessionListener<PublishingConnection> {
         /** Connected, but the remote has not responded to any message yet. */
         UNPROVEN,
         PROVEN,
+        /** Completes the exchanges of a resumed session, then reconnects with a new session. */
+        RESUMING,
         /** Waits for the messages in flight, then reconnects with new credentials. */
         ROTATING
     }
@@ -88,9 +95,11 @@ final class Connector implements SessionListener<PublishingConnection> {
     private final PoisonDetector poison;
     private final TakeoverDetector takeovers;
     private final DeliveryOutcomes outcomes;
-    private final RateLimit connectionRate;
+    private final LinkShare link;
+    private final FlowControl flow;
+    private final SessionResumption resumption;
     private final CoalescedTask pumpTask;
-    private RateLimit bridgeRate;
+
     private BridgeSettings settings;
     private List<PartitionFeed> feeds;
     private State state = State.STOPPED;
@@ -102,9 +111,11 @@ final class Connector implements SessionListener<PublishingConnection> {
     private int turn;
     private long connections;
     private long downgradeLoggedFor;
-    private long throttledUntil;
+    private long connectedAt;
+    private long bytesCounted;
     private long lastAccepted;
     private volatile long lastProgress;
+    private volatile FlowStats flowStats = FlowStats.NONE;
     private volatile ConnectorSnapshot snapshot;
 
     Connector(
@@ -112,14 +123,15 @@ final class Connector implements SessionListener<PublishingConnection> {
         this.shared = shared;
         this.index = index;
         this.settings = settings;
-        this.bridgeRate = bridgeRate;
         clientId = ClientIds.of(settings, shared.sending().node(), index);
         Lane lane = shared.runtime().network().lane();
         loop = lane.loopOfBridge(
                 settings.name(), "connector-" + index, shared.runtime().loop()::nanoTime);
         Profile.Limits profile = settings.remote().limits();
-        connectionRate = new RateLimit(profile == null ? 0 : profile.rate());
         window = new InflightWindow(settings.maxInflight());
+        link = shared.sending().links().join(settings);
+        flow = new FlowControl(window, link, new RateLimit(profile == null ? 0 : profile.rate()), bridgeRate, now());
+        resumption = new SessionResumption(settings);
         ackTimeout = new AckTimeout(settings.ackTimeout());
         poison = new PoisonDetector(now());
         takeovers = new TakeoverDetector(clientId);
@@ -130,13 +142,19 @@ final class Connector implements SessionListener<PublishingConnection> {
                 shared.connections(), loop, lane, this::sessionSettings, new BackOff(), this);
         lastProgress = now();
         lastAccepted = lastProgress;
-        throttledUntil = lastProgress;
+
         snapshot = takeSnapshot();
     }
 
     private SessionSettings sessionSettings() {
-        return SessionSettings.ofPublisher(settings.remote(), settings.protoVer(), clientId, settings.keepalive())
-                .with(ConnectionOptions.DEFAULT.withMinBytesPerSecond(ackTimeout.minBytesPerSecond()));
+        ConnectionOptions options = ConnectionOptions.DEFAULT
+                .withMinBytesPerSecond(ackTimeout.minBytesPerSecond())
+                .with(
+                        ConnectionOptions.Feature.TOPIC_ALIASES,
+                        settings.remote().link().topicAliases());
+        return resumption.apply(
+                SessionSettings.ofPublisher(settings.remote(), settings.protoVer(), clientId, settings.keepalive())
+                        .with(options));
     }
 
     private List<PartitionFeed> feeds(List<PartitionQueue> partitions) {
@@ -156,7 +174,7 @@ final class Connector implements SessionListener<PublishingConnection> {
 
     void reconfigure(BridgeSettings settings, RateLimit bridgeRate) {
         this.settings = settings;
-        this.bridgeRate = bridgeRate;
+        flow.setBridgeRate(bridgeRate);
         feeds.forEach(PartitionFeed::reconsider);
         poison.retryNow();
         pump();
@@ -166,7 +184,7 @@ final class Connector implements SessionListener<PublishingConnection> {
     void pause(boolean paused) {
         this.paused = paused;
         whenIdle(() -> {
-            if (this.paused) {
+            if (this.paused && window.size() == 0) {
                 feeds.forEach(PartitionFeed::rewind);
                 snapshot = takeSnapshot();
             }
@@ -194,7 +212,7 @@ final class Connector implements SessionListener<PublishingConnection> {
     }
 
     private void whenIdle(Runnable task) {
-        if (window.size() == 0) {
+        if (window.size() == 0 || connection == null) {
             task.run();
         } else {
             loop.schedule(IDLE_CHECK, () -> whenIdle(task));
@@ -219,6 +237,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         state = State.STOPPED;
         session.stop();
         connection = null;
+        link.close();
         feeds.forEach(PartitionFeed::close);
     }
 
@@ -234,6 +253,10 @@ final class Connector implements SessionListener<PublishingConnection> {
         return new RetryPolicy(settings.maxPublishRetries());
     }
 
+    FlowStats flowStats() {
+        return flowStats;
+    }
+
     ConnectorSnapshot snapshot() {
         return snapshot;
     }
@@ -245,7 +268,23 @@ final class Connector implements SessionListener<PublishingConnection> {
 
     @Override
     public void connected(PublishingConnection connection, Connack connack) {
+        SessionResumption.Action action = resumption.connected(session.server(), connack);
+        if (action != SessionResumption.Action.RESUME && window.size() > 0) {
+            log.warn(
+                    "{}: the session at the remote cannot be resumed; {} messages may be duplicated",
+                    settings.name(),
+                    window.size());
+            requeueInflight(new PublishFailure(
+                    PublishFailure.Kind.INTERRUPTED, new RemoteException(Reason.CONNECTION_LOST, "session lost")));
+        }
+        if (action == SessionResumption.Action.RECONNECT) {
+            replaceConnection();
+            return;
+        }
         this.connection = connection;
+        connectedAt = now();
+        ackTimeout.restart();
+        bytesCounted = 0;
         Profile.Limits profile = settings.remote().limits();
         limits = profile == null ? connack : connack.within(profile);
         window.open(limits);
@@ -254,7 +293,12 @@ final class Connector implements SessionListener<PublishingConnection> {
         outcomes.clearRejection();
         connectionProblem = null;
         connections++;
-        state = state == State.CONNECTING ? State.UNPROVEN : state;
+        if (state == State.CONNECTING) {
+            state = action == SessionResumption.Action.RESUME ? State.RESUMING : State.UNPROVEN;
+        }
+        if (action == SessionResumption.Action.RESUME) {
+            shared.outbound().send(new GenericMessage<>(new RemotePublisher.Deliveries(connection, false, inflight())));
+        }
         pump();
         if (afterRotation != null && state != State.ROTATING) {
             afterRotation.run();
@@ -269,6 +313,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         takeovers.disconnected(reason, explained, now());
         if (connection == null) {
             outcomes.countRetries(Reason.CONNECT_FAILED, 1);
+            resumption.connectFailed();
             poison.reset(now());
         } else {
             connection = null;
@@ -282,22 +327,42 @@ final class Connector implements SessionListener<PublishingConnection> {
                                 "{}: {}{}", settings.name(), diagnosis, RepeatedWarning.suppressed(suppressed)));
             }
         }
-        state = isConnectedState() ? State.CONNECTING : state;
+        state = isConnectedState() || state == State.RESUMING ? State.CONNECTING : state;
         snapshot = takeSnapshot();
     }
 
-    private void failInflight(RemoteException reason) {
-        List<Delivery> inflight = feeds.stream()
+    private void replaceConnection() {
+        connection = null;
+        session.stop();
+        session.start();
+    }
+
+    /** In the order of sending. */
+    private List<Delivery> inflight() {
+        return feeds.stream()
                 .flatMap(feed -> feed.inflight().values().stream())
+                .sorted((one, other) -> Long.signum(one.sentAtNanos() - other.sentAtNanos()))
                 .toList();
+    }
+
+    private void failInflight(RemoteException reason) {
+        List<Delivery> inflight = inflight();
         if (reason.isTimeout()) {
             inflight.stream()
                     .mapToInt(delivery -> delivery.publish().payload().length)
                     .max()
                     .ifPresent(ackTimeout::timedOut);
         }
-        PublishFailure failure = new PublishFailure(attribute(reason, inflight), reason);
-        inflight.forEach(delivery -> delivery.complete(failure));
+        boolean resumable = !poison.isSearching()
+                && !hasSuspects()
+                && inflight.stream().anyMatch(delivery -> delivery.publish().qos() == Qos.EXACTLY_ONCE);
+        if (!resumable || !resumption.suspend()) {
+            requeueInflight(new PublishFailure(attribute(reason, inflight), reason));
+        }
+    }
+
+    private void requeueInflight(PublishFailure failure) {
+        inflight().forEach(delivery -> delivery.complete(failure));
         feeds.forEach(PartitionFeed::rewind);
     }
 
@@ -328,7 +393,12 @@ final class Connector implements SessionListener<PublishingConnection> {
         if (failure == null) {
             lastProgress = now;
         }
-        if (failure == null ? delivery.needsAcknowledgement() : failure.cause().reason() == Reason.REASON_CODE) {
+        boolean responded = failure == null
+                ? delivery.needsAcknowledgement()
+                : failure.cause().reason() == Reason.REASON_CODE;
+        delivery.leaveLink(responded);
+        if (responded) {
+            resumption.acknowledged();
             state = state == State.UNPROVEN ? State.PROVEN : state;
             lastAccepted = failure == null ? delivery.sentAtNanos() : lastAccepted;
             session.proved();
@@ -337,6 +407,11 @@ final class Connector implements SessionListener<PublishingConnection> {
         } else if (failure == null && poison.isSearching()) {
             poison.removed(delivery.stored());
         }
+        pumpTask.runSoon();
+    }
+
+    void leftLink(LinkShare.Sent sent, boolean acknowledged) {
+        link.complete(sent, acknowledged && sent.atNanos() - connectedAt >= 0);
         pumpTask.runSoon();
     }
 
@@ -357,8 +432,14 @@ final class Connector implements SessionListener<PublishingConnection> {
         feeds.forEach(PartitionFeed::recordPublished);
         long accepted =
                 shared.lastAccepted().accumulateAndGet(lastAccepted, (one, other) -> one - other > 0 ? one : other);
+        if (state == State.RESUMING && window.size() == 0) {
+            state = State.CONNECTING;
+            replaceConnection();
+        }
+        link.beginBatch(now());
         PublishingConnection current = connection;
-        if (current != null && isConnectedState() && !paused) {
+        boolean publishing = isConnectedState() && !paused;
+        if (current != null && publishing) {
             if (poison.isSearching()) {
                 if (window.size() == 0
                         && poison.advance(feeds.stream().allMatch(PartitionFeed::isExhausted), accepted, now())) {
@@ -368,7 +449,23 @@ final class Connector implements SessionListener<PublishingConnection> {
             }
             fillWindow(current);
         }
+        accountForBatch(publishing);
         snapshot = takeSnapshot();
+    }
+
+    private void accountForBatch(boolean publishing) {
+        boolean backlogged = false;
+        boolean outOfMemory = false;
+        for (PartitionFeed feed : feeds) {
+            backlogged |= publishing && feed.hasNext();
+            outOfMemory |= publishing && feed.isOutOfMemory();
+        }
+        long written = connection == null ? 0 : connection.bytesSent() - bytesCounted;
+        bytesCounted += written;
+        shared.sending().bytesSent().add(written);
+        flow.classify(backlogged, outOfMemory, now());
+        link.endBatch(written, backlogged, now());
+        flowStats = connection == null ? FlowStats.NONE : flow.stats();
     }
 
     private void fillWindow(PublishingConnection current) {
@@ -377,7 +474,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         int limit = Math.min(poison.window(now), isolating ? 1 : Integer.MAX_VALUE);
         List<Delivery> batch = new ArrayList<>();
         int emptyFeeds = 0;
-        while (window.size() < limit && window.hasRoom() && emptyFeeds < feeds.size() && now - throttledUntil >= 0) {
+        while (window.size() < limit && flow.hasRoom(now) && emptyFeeds < feeds.size()) {
             PartitionFeed feed = feeds.get(turn);
             turn = (turn + 1) % feeds.size();
             boolean eligible = !isolating || poison.isSearching() || feed.hasSuspects();
@@ -386,21 +483,16 @@ final class Connector implements SessionListener<PublishingConnection> {
         if (!batch.isEmpty()) {
             shared.outbound().send(new GenericMessage<>(new RemotePublisher.Deliveries(current, limit == 1, batch)));
         }
-        if (now - throttledUntil < 0) {
-            pumpTask.runWithin(Duration.ofNanos(throttledUntil - now));
+        if (flow.throttledFor(now) > 0) {
+            pumpTask.runWithin(Duration.ofNanos(flow.throttledFor(now)));
         } else {
-            feeds.forEach(feed -> feed.replenish(settings.maxInflight()));
+            feeds.forEach(feed -> feed.replenish(window.readAhead()));
         }
     }
 
     /** Returns whether the feed had a message, sent or not. */
     private boolean takeNext(PartitionFeed feed, List<Delivery> batch, long now) {
-        if (!feed.hasNext()) {
-            return false;
-        }
-        Duration wait = connectionRate.acquireWith(bridgeRate, now);
-        if (!wait.isZero()) {
-            throttledUntil = now + wait.toNanos();
+        if (!feed.hasNext() || !flow.acquire(now)) {
             return false;
         }
         StoredMessage stored;
@@ -424,7 +516,13 @@ final class Connector implements SessionListener<PublishingConnection> {
                         send.publish().qos().value(),
                         send.publish().retain());
             }
-            Delivery delivery = new Delivery(this, feed, stored, send.publish(), feed.past(stored), now());
+            Delivery delivery = new Delivery(
+                    this,
+                    feed,
+                    stored,
+                    send.publish(),
+                    feed.past(stored),
+                    link.send(send.publish().packetSize(), send.publish().qos(), now()));
             window.add(send.publish());
             feed.sent(delivery);
             batch.add(delivery);
@@ -442,7 +540,7 @@ final class Connector implements SessionListener<PublishingConnection> {
                 .flatMap(feed -> feed.inflight().values().stream().limit(1))
                 .min((one, other) -> Long.signum(one.sentAtNanos() - other.sentAtNanos()))
                 .orElse(null);
-        if (ackTimeout.isOverdue(oldest, connection != null && connection.isTransferring(), now()) && oldest != null) {
+        if (ackTimeout.isOverdue(oldest, connection == null || connection.isTransferring(), now()) && oldest != null) {
             session.renew(new RemoteException(
                     Reason.TIMEOUT,
                     "timeout: no acknowledgement from the remote of a message for "
@@ -450,7 +548,7 @@ final class Connector implements SessionListener<PublishingConnection> {
                             + settings.ackTimeout().toSeconds() + " s"));
         }
         // Waiting for an operator or for a rate limit that other connectors use up is not a stall.
-        boolean heldBack = paused || (now() - throttledUntil < 0 && problem() == null);
+        boolean heldBack = paused || (flowStats.bottleneck() == Bottleneck.RATE_LIMIT && problem() == null);
         if (oldest == null && (heldBack || feeds.stream().noneMatch(PartitionFeed::isBehind))) {
             lastProgress = now();
         }

@@ -3,6 +3,7 @@ package dev.mqttdq.egress;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.SslSettings.Verify;
 import dev.mqttdq.egress.Connector.Shared;
+import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.ConnectionLog;
@@ -146,5 +147,9 @@ public final class ConnectorPool {
                 .mapToLong(Connector::lastProgressNanos)
                 .reduce((one, other) -> one - other < 0 ? one : other)
                 .orElseThrow();
+    }
+
+    public FlowStats flow() {
+        return connectors.stream().map(Connector::flowStats).reduce(FlowStats.NONE, FlowStats::plus);
     }
 }

@@ -1,5 +1,6 @@
 package dev.mqttdq.egress;
 
+import dev.mqttdq.egress.flow.LinkShare;
 import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.egress.retry.PoisonDetector;
 import dev.mqttdq.egress.retry.PublishAttempt;
@@ -7,6 +8,7 @@ import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.RetryPolicy;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.OutboundPublish;
+import dev.mqttdq.mqtt.PublishExchange;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.StoredMessage;
@@ -23,7 +25,9 @@ final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteExcepti
     private final StoredMessage stored;
     private final OutboundPublish publish;
     private final AttemptHistory.Past past;
-    private final long sentAtNanos;
+    private final LinkShare.Sent sent;
+    private final PublishExchange exchange = new PublishExchange(() -> leaveLink(true));
+    private boolean onLink = true;
 
     /** Null once the attempt is complete. */
     private @Nullable BiConsumer<PublishAttempt, @Nullable PublishFailure> observer;
@@ -34,13 +38,13 @@ final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteExcepti
             StoredMessage stored,
             OutboundPublish publish,
             AttemptHistory.Past past,
-            long sentAtNanos) {
+            LinkShare.Sent sent) {
         this.connector = connector;
         this.feed = feed;
         this.stored = stored;
         this.publish = publish;
         this.past = past;
-        this.sentAtNanos = sentAtNanos;
+        this.sent = sent;
     }
 
     PartitionFeed feed() {
@@ -60,7 +64,19 @@ final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteExcepti
     }
 
     long sentAtNanos() {
-        return sentAtNanos;
+        return sent.atNanos();
+    }
+
+    /** Frees the message's share of the link. A QoS 2 message does so at PUBREC. */
+    void leaveLink(boolean acknowledged) {
+        if (onLink) {
+            onLink = false;
+            connector.leftLink(sent, acknowledged);
+        }
+    }
+
+    PublishExchange exchange() {
+        return exchange;
     }
 
     boolean needsAcknowledgement() {

@@ -243,4 +243,9 @@ final class PartitionFeed {
         parked.clear();
         memory.clear();
     }
+
+    /** Whether messages wait on disk only for lack of memory. */
+    boolean isOutOfMemory() {
+        return memory.available() <= 0 && queue.snapshot().buffered() > 0;
+    }
 }

@@ -27,9 +27,9 @@ public final class RemotePublisher extends AbstractReplyProducingMessageHandler 
         Deliveries deliveries = (Deliveries) message.getPayload();
         for (Delivery delivery : deliveries.attempts()) {
             if (deliveries.alone()) {
-                deliveries.connection().publishAlone(delivery.publish(), delivery);
+                deliveries.connection().publishAlone(delivery.publish(), delivery.exchange(), delivery);
             } else {
-                deliveries.connection().publish(delivery.publish(), delivery);
+                deliveries.connection().publish(delivery.publish(), delivery.exchange(), delivery);
             }
         }
         return null;

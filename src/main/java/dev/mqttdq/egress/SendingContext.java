@@ -1,9 +1,11 @@
 package dev.mqttdq.egress;
 
+import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.mqtt.RemoteException.Reason;
 import java.time.Duration;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,4 +21,6 @@ public record SendingContext(
         ConcurrentMap<String, Long> retries,
         BiConsumer<BridgeMessage, Duration> publishLatency,
         DeadLetters deadLetters,
-        @Nullable String node) {}
+        @Nullable String node,
+        RemoteLinks links,
+        LongAdder bytesSent) {}

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The acknowledgements owed on one connection. They leave in the order in which the messages came (MQTT 5.0 section 4.6),
@@ -43,6 +44,9 @@ final class AckSequence {
 
     private synchronized void settle(Ticket settled) {
         settled.stored = true;
+        if (settled.redelivery != null) {
+            settled.redelivery.stored();
+        }
         if (!due && Objects.requireNonNull(owed.peek()).stored) {
             due = true;
             connection.execute(this::acknowledge);
@@ -69,6 +73,8 @@ final class AckSequence {
         private final Qos qos;
         private final long sinceNanos;
         private boolean stored;
+        private volatile boolean failed;
+        private @Nullable Ticket redelivery;
 
         private Ticket(int packetId, Qos qos, long sinceNanos) {
             this.packetId = packetId;
@@ -79,6 +85,25 @@ final class AckSequence {
         /** The message is stored: it may be acknowledged. */
         void stored() {
             settle(this);
+        }
+
+        /** The message could not be stored, so a redelivery must be. */
+        void failed() {
+            failed = true;
+        }
+
+        /** Completes the ticket of a later connection when this message is stored; false if it never will be. */
+        boolean completeAlso(Ticket later) {
+            synchronized (AckSequence.this) {
+                if (stored) {
+                    later.stored();
+                } else if (!failed) {
+                    redelivery = later;
+                } else {
+                    return false;
+                }
+                return true;
+            }
         }
     }
 }

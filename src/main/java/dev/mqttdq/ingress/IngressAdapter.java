@@ -125,7 +125,7 @@ public final class IngressAdapter extends MessageProducerSupport {
                 loop,
                 monitor,
                 (next, consumes) -> new LocalSession(
-                        next, notes, runtime, handOver, this, consumes ? this::arrived : MessageListener.NONE));
+                        next, notes, runtime, handOver, this, consumes ? new Receiver() : MessageListener.NONE));
     }
 
     SourceMonitor monitor() {
@@ -233,7 +233,8 @@ public final class IngressAdapter extends MessageProducerSupport {
     }
 
     /** On the thread of the connection, which must not wait. */
-    void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
+    private void receive(
+            SubscribingConnection connection, List<InboundPublish> publishes, Qos2Deduplicator unreleased) {
         boolean skipRetained = connection == replayingRetained;
         AckSequence owed = sequence(connection);
         long now = loop.nanoTime();
@@ -243,6 +244,9 @@ public final class IngressAdapter extends MessageProducerSupport {
         for (InboundPublish publish : publishes) {
             AckSequence.Ticket ticket =
                     publish.qos() == Qos.AT_MOST_ONCE ? null : owed.open(publish.packetId(), publish.qos(), now);
+            if (ticket != null && unreleased.isRedelivery(publish, ticket)) {
+                continue;
+            }
             if (isApplicationMessage(publish) && !(skipRetained && publish.retain()) && isWanted(publish)) {
                 BridgeMessage message = publish.message(arrivedAt);
                 bytes += message.weight();
@@ -410,11 +414,35 @@ public final class IngressAdapter extends MessageProducerSupport {
                 return;
             }
             adapter.handOver.release(message.weight());
+            if (ticket != null) {
+                ticket.failed();
+            }
             if (reason.kind() != StorageException.Kind.CLOSED) {
                 // Not acknowledged: on a new connection the broker delivers it again.
                 String why = "failed to store a message: " + reason.getMessage();
                 adapter.loop.execute(() -> adapter.sessions.session().renew(new RemoteException(Reason.OTHER, why)));
             }
+        }
+    }
+
+    /** Receives the messages of one session, over all its connections. */
+    private final class Receiver implements MessageListener {
+
+        private final Qos2Deduplicator unreleased = new Qos2Deduplicator();
+
+        @Override
+        public void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
+            receive(connection, publishes, unreleased);
+        }
+
+        @Override
+        public void released(int packetId) {
+            unreleased.released(packetId);
+        }
+
+        @Override
+        public void sessionCreated() {
+            unreleased.clear();
         }
     }
 }

@@ -4,6 +4,7 @@ import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.ClientIdHash;
+import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.SessionSettings;
 import java.time.Duration;
 import java.util.List;
@@ -97,7 +98,7 @@ public record LocalSubscription(
         SessionSettings settings = SessionSettings.ofReceiver(source, clientId, expiry);
         return wanted.site() == null && wanted.maxHops() == 0
                 ? settings
-                : settings.with(settings.options().withVersionFallback(false));
+                : settings.with(settings.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, false));
     }
 
     /** The same, or under the name of a session that has this part in it, where only that is there: it was named otherwise then. */

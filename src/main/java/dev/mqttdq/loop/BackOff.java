@@ -74,4 +74,9 @@ public final class BackOff {
     public void reset() {
         failures = 0;
     }
+
+    /** A back-off like this one with a different maximum. */
+    public BackOff upTo(Duration maximum) {
+        return new BackOff(first, maximum, random);
+    }
 }

@@ -38,6 +38,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
     private static final int MAX_CLIENT_ID_BYTES = 65_535;
 
     private final SessionSettings settings;
+    private final BrokerSettings broker;
     private final Network network;
     private final EventLoop thread;
     private final ReceiveBudget budget;
@@ -55,6 +56,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
             SessionListener<? super BrokerConnection> listener,
             MessageListener messages) {
         this.settings = settings;
+        broker = settings.broker().withServer(settings.server());
         this.network = network;
         this.thread = thread;
         this.budget = budget;
@@ -73,15 +75,15 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
 
     @Override
     public void connect() {
-        network.find(settings.broker())
+        network.find(broker)
                 .whenComplete((target, failure) -> execute(() -> {
                     if (failure != null) {
-                        fail(RemoteException.connectFailed(settings.broker(), failure));
+                        fail(RemoteException.connectFailed(broker, failure));
                     } else {
                         open(
                                 target,
                                 0,
-                                settings.options().versionFallback()
+                                settings.options().has(ConnectionOptions.Feature.VERSION_FALLBACK)
                                         ? VersionNegotiation.TRY_V5
                                         : VersionNegotiation.FIXED);
                     }
@@ -89,11 +91,11 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
     }
 
     private void open(Target target, int addressIndex, VersionNegotiation step) {
-        BrokerSettings broker = settings.broker();
+
         // The addresses share the connect timeout.
         long timeout = broker.connectTimeout().toMillis() / target.addresses().size();
         ProxyAddress proxy = broker.access().proxy();
-        InetAddress address = target.addresses().get(addressIndex);
+        InetAddress address = settings.inTurn(target.addresses()).get(addressIndex);
         new Bootstrap()
                 .group(thread)
                 .channel(NioSocketChannel.class)
@@ -131,8 +133,13 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
     }
 
     @Override
-    public void publish(OutboundPublish publish, Consumer<@Nullable RemoteException> result) {
-        execute(() -> pipeline().outbound.publish(publish, result));
+    public void publish(OutboundPublish publish, PublishExchange exchange, Consumer<@Nullable RemoteException> result) {
+        execute(() -> pipeline().outbound.publish(publish, exchange, result));
+    }
+
+    @Override
+    public long bytesSent() {
+        return pipeline().outbound.bytesWritten();
     }
 
     @Override
@@ -225,14 +232,18 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
             this.addressIndex = addressIndex;
             this.step = step;
             version = step.version(settings.version());
-            BrokerSettings broker = settings.broker();
+
             boolean v5 = version == ProtocolVersion.V5;
             MqttFrameDecoder frames = new MqttFrameDecoder(settings.maxPacketSize(), v5);
             connect = new ConnectHandler(
                     channel, broker, Packets.connect(settings, version, target.login()), frames, this);
             outbound = new OutboundHandler(channel, v5, settings.options().minBytesPerSecond());
             inbound = new InboundHandler(
-                    channel, outbound, budget, batch -> messages.arrived(BrokerConnection.this, batch));
+                    channel,
+                    outbound,
+                    budget,
+                    batch -> messages.arrived(BrokerConnection.this, batch),
+                    messages::released);
             keepAlive = new KeepAliveHandler(outbound, inbound::appliesBackpressure, this::failed);
 
             ChannelPipeline handlers = channel.pipeline().addFirst(keepAlive);
@@ -256,6 +267,16 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
                 connect.disconnect();
                 open(target, addressIndex, VersionNegotiation.RETRY_V5);
             } else {
+                if (settings.options().has(ConnectionOptions.Feature.TOPIC_ALIASES)) {
+                    outbound.useAliases(
+                            new TopicAliases(Packets.topicAliasMaximum(message), connack.maximumPacketSize()));
+                }
+                if (!settings.receiving() && !settings.sessionExpiry().isZero()) {
+                    outbound.randomizePacketIds();
+                }
+                if (probeCreatedSession || !connack.sessionPresent()) {
+                    messages.sessionCreated();
+                }
                 keepAlive.start(channel, Packets.keepAlive(message, settings));
                 listener.connected(BrokerConnection.this, probeCreatedSession ? connack.withoutSession() : connack);
             }

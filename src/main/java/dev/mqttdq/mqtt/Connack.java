@@ -58,7 +58,7 @@ public record Connack(
                 features);
     }
 
-    Connack withoutSession() {
+    public Connack withoutSession() {
         return new Connack(false, receiveMaximum, maximumPacketSize, maximumQos, retainAvailable, features);
     }
 }

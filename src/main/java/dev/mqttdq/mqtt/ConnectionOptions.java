@@ -1,27 +1,47 @@
 package dev.mqttdq.mqtt;
 
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * Optional client behaviour.
  *
- * @param versionFallback whether to use MQTT 3.1.1 if the broker does not support MQTT 5
  * @param minBytesPerSecond the slowest rate at which buffered outgoing data is assumed to drain
- * @param announcesPacketLimit whether to send Maximum Packet Size. Brokers silently discard larger messages, so only connections
- *     to another instance do, which dispatches them to other consumers instead.
+ * @param rotation selects the server and its first address; advances with each failed attempt
  */
-public record ConnectionOptions(boolean versionFallback, int minBytesPerSecond, boolean announcesPacketLimit) {
+public record ConnectionOptions(Set<Feature> features, int minBytesPerSecond, int rotation) {
 
     /** The rate is one connection's share of a 64 kbit/s link with the default pool of four. */
-    public static final ConnectionOptions DEFAULT = new ConnectionOptions(false, 2_000, false);
+    public static final ConnectionOptions DEFAULT = new ConnectionOptions(Set.of(), 2_000, 0);
 
-    public ConnectionOptions withVersionFallback(boolean fallback) {
-        return new ConnectionOptions(fallback, minBytesPerSecond, announcesPacketLimit);
+    /** All are off by default. */
+    public enum Feature {
+        /** Use MQTT 3.1.1 if the broker does not support MQTT 5. */
+        VERSION_FALLBACK,
+        /** Send Maximum Packet Size. Brokers silently discard larger messages; another instance dispatches them to other consumers. */
+        ANNOUNCE_PACKET_LIMIT,
+        TOPIC_ALIASES,
+        /** Discard any existing session although the new one is persistent; MQTT 5 only. */
+        CLEAN_START
+    }
+
+    boolean has(Feature feature) {
+        return features.contains(feature);
+    }
+
+    public ConnectionOptions with(Feature feature, boolean enabled) {
+        Set<Feature> changed = Stream.of(Feature.values())
+                .filter(each -> each == feature ? enabled : has(each))
+                .collect(Collectors.toUnmodifiableSet());
+        return new ConnectionOptions(changed, minBytesPerSecond, rotation);
     }
 
     public ConnectionOptions withMinBytesPerSecond(int rate) {
-        return new ConnectionOptions(versionFallback, rate, announcesPacketLimit);
+        return new ConnectionOptions(features, rate, rotation);
     }
 
-    public ConnectionOptions announcingPacketLimit() {
-        return new ConnectionOptions(versionFallback, minBytesPerSecond, true);
+    ConnectionOptions withRotation(int position) {
+        return new ConnectionOptions(features, minBytesPerSecond, position);
     }
 }

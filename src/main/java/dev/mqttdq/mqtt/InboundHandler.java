@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /** Passes incoming messages on in batches, and stops reading while the {@link ReceiveBudget} is exhausted. */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
@@ -21,6 +22,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
     private final Channel channel;
     private final OutboundHandler outbound;
     private final ReceiveBudget budget;
+    private final IntConsumer released;
     private final Arrivals arrivals;
     private boolean lingering;
     private long lastRead;
@@ -28,7 +30,12 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
     private volatile boolean batchOpen;
 
     InboundHandler(
-            Channel channel, OutboundHandler outbound, ReceiveBudget budget, Consumer<List<InboundPublish>> listener) {
+            Channel channel,
+            OutboundHandler outbound,
+            ReceiveBudget budget,
+            Consumer<List<InboundPublish>> listener,
+            IntConsumer released) {
+        this.released = released;
         this.channel = channel;
         this.outbound = outbound;
         this.budget = budget;
@@ -58,6 +65,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
                         + message.fixedHeader().messageType());
             }
             arrivals.released(Packets.packetId(message));
+            released.accept(Packets.packetId(message));
             outbound.reply(MqttMessageType.PUBCOMP, Packets.packetId(message));
         }
     }

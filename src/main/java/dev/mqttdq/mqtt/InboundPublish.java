@@ -19,6 +19,7 @@ public record InboundPublish(
         byte[] payload,
         Qos qos,
         boolean retain,
+        boolean duplicate,
         MessageProperties properties,
         List<Integer> subscriptions,
         @Nullable Skipped skipped) {

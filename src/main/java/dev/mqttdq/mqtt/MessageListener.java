@@ -14,4 +14,10 @@ public interface MessageListener {
      * {@link SessionListener#connected} and after {@link SessionListener#disconnected}.
      */
     void arrived(SubscribingConnection connection, List<InboundPublish> publishes);
+
+    /** The broker sent PUBREL, and may now reuse the packet ID. */
+    default void released(int packetId) {}
+
+    /** The broker started a new session, in which earlier packet IDs have no meaning. Called before its first message. */
+    default void sessionCreated() {}
 }

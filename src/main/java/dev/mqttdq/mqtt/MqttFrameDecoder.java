@@ -160,6 +160,7 @@ final class MqttFrameDecoder extends ByteToMessageDecoder {
                 new byte[0],
                 qos,
                 (in.getByte(begin) & 1) == 1,
+                (in.getByte(begin) & 0b1000) != 0,
                 MessageProperties.NONE,
                 List.of(),
                 new InboundPublish.Skipped(defect, length)));

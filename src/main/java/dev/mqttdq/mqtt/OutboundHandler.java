@@ -17,6 +17,7 @@ import io.netty.util.collection.IntObjectMap;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
@@ -44,6 +45,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     /** Stream positions of unanswered pings. */
     private final Deque<Long> pings = new ArrayDeque<>();
 
+    private TopicAliases aliases = new TopicAliases(0, 0);
     private int lastPacketId;
     private int unwrittenReplies;
     private boolean flushScheduled;
@@ -56,11 +58,15 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private static final class Request {
         private final IntConsumer reasonCode;
+        private final PublishExchange exchange;
+        private final boolean resumed;
 
         /** The stream position after its last packet. */
         private long end;
 
-        Request(IntConsumer reasonCode) {
+        Request(PublishExchange exchange, IntConsumer reasonCode) {
+            this.exchange = exchange;
+            resumed = exchange.packetId != 0;
             this.reasonCode = reasonCode;
         }
     }
@@ -84,12 +90,46 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         };
     }
 
-    void publish(OutboundPublish publish, Consumer<@Nullable RemoteException> result) {
-        if (publish.qos() != Qos.AT_MOST_ONCE) {
-            request(id -> Packets.publish(publish, id, v5), code -> result.accept(RemoteException.ofReasonCode(code)));
+    void useAliases(TopicAliases offered) {
+        aliases = offered;
+    }
+
+    /** Makes a collision unlikely if a crashed broker restores an earlier session, which holds packet IDs of its own. */
+    void randomizePacketIds() {
+        lastPacketId = ThreadLocalRandom.current().nextInt(PACKET_IDS);
+    }
+
+    long bytesWritten() {
+        return written;
+    }
+
+    void publish(OutboundPublish publish, PublishExchange exchange, Consumer<@Nullable RemoteException> result) {
+        if (exchange.released) {
+            // The broker no longer knows the ID if only its PUBCOMP was lost.
+            request(
+                    exchange,
+                    id -> Packets.reply(MqttMessageType.PUBREL, id),
+                    code -> result.accept(
+                            code == ReasonCodes.PACKET_ID_NOT_FOUND ? null : RemoteException.ofReasonCode(code)));
             return;
         }
-        send(Packets.publish(publish, 0, v5)).addListener(write -> {
+        boolean resent = exchange.packetId != 0;
+        TopicAliases.Alias alias = resent ? null : aliases.of(publish);
+        if (publish.qos() != Qos.AT_MOST_ONCE) {
+            request(exchange, id -> Packets.publish(publish, id, v5, resent, alias), code -> {
+                // A broker may ignore the alias of a message that it rejects.
+                if (alias != null && code < ReasonCodes.FIRST_ERROR) {
+                    alias.establish();
+                }
+                result.accept(RemoteException.ofReasonCode(code));
+            });
+            return;
+        }
+        MqttMessage packet = Packets.publish(publish, 0, v5, false, alias);
+        if (alias != null) {
+            alias.establish();
+        }
+        send(packet).addListener(write -> {
             if (write.isSuccess()) {
                 result.accept(null);
             }
@@ -101,16 +141,22 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     /** Sends a packet with a free packet ID and reports the reason code of the final response. */
     void request(IntFunction<MqttMessage> packet, IntConsumer reasonCode) {
+        request(new PublishExchange(), packet, reasonCode);
+    }
+
+    private void request(PublishExchange exchange, IntFunction<MqttMessage> packet, IntConsumer reasonCode) {
         if (requests.size() == PACKET_IDS) {
             reasonCode.accept(ReasonCodes.PACKET_ID_IN_USE);
             return;
         }
-        do {
+        Request request = new Request(exchange, reasonCode);
+        while (exchange.packetId == 0) {
             lastPacketId = lastPacketId % PACKET_IDS + 1;
-        } while (requests.containsKey(lastPacketId));
-        Request request = new Request(reasonCode);
-        requests.put(lastPacketId, request);
-        send(packet.apply(lastPacketId));
+            exchange.packetId = requests.containsKey(lastPacketId) ? 0 : lastPacketId;
+        }
+
+        requests.put(exchange.packetId, request);
+        send(packet.apply(exchange.packetId));
         request.end = written;
         lastRequestEnd = written;
     }
@@ -158,13 +204,19 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void pubrec(MqttMessage message) throws IOException {
-        if (Packets.reasonCode(message) >= ReasonCodes.FIRST_ERROR) {
-            complete(message);
+        Request request = requests.get(Packets.packetId(message));
+        // Some brokers repeat PUBREC on a resumed session. Releasing ahead of the repeated PUBLISH would duplicate the
+        // message.
+        if (request == null || request.exchange.released) {
             return;
         }
-        reply(MqttMessageType.PUBREL, Packets.packetId(message));
-        Request request = requests.get(Packets.packetId(message));
-        if (request != null) {
+        int code = Packets.reasonCode(message);
+        if (code >= ReasonCodes.FIRST_ERROR && !(request.resumed && code == ReasonCodes.PACKET_ID_IN_USE)) {
+            complete(message);
+        } else {
+            request.exchange.released = true;
+            request.exchange.onPubrec.run();
+            reply(MqttMessageType.PUBREL, Packets.packetId(message));
             confirmed = Math.max(confirmed, request.end);
             request.end = written;
         }

@@ -26,6 +26,7 @@ import io.netty.handler.codec.mqtt.MqttVersion;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Makes the packets of a client, and reads those of a broker. */
 public final class Packets {
@@ -43,13 +44,14 @@ public final class Packets {
             properties.add(new IntegerProperty(MqttProperties.RECEIVE_MAXIMUM, settings.receiveMaximum()));
             // No Maximum Packet Size: the broker would have to discard larger messages silently (MQTT-3.1.2-25).
         }
-        if (settings.options().announcesPacketLimit()) {
+        if (settings.options().has(ConnectionOptions.Feature.ANNOUNCE_PACKET_LIMIT)) {
             properties.add(new IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, (int) settings.maxPacketSize()));
         }
         MqttMessageBuilders.ConnectBuilder connect = MqttMessageBuilders.connect()
                 .protocolVersion(version(version))
                 .clientId(settings.clientId())
-                .cleanSession(settings.sessionExpiry().isZero())
+                .cleanSession(settings.sessionExpiry().isZero()
+                        || settings.options().has(ConnectionOptions.Feature.CLEAN_START))
                 .keepAlive((int) settings.keepalive().toSeconds())
                 .properties(properties);
         if (!login.username().isEmpty()) {
@@ -81,18 +83,29 @@ public final class Packets {
 
     /** With the properties where the other side speaks MQTT 5. */
     public static MqttPublishMessage publish(OutboundPublish publish, int packetId, boolean v5) {
+        return publish(publish, packetId, v5, false, null);
+    }
+
+    static MqttPublishMessage publish(
+            OutboundPublish publish, int packetId, boolean v5, boolean duplicate, TopicAliases.@Nullable Alias alias) {
+        MqttProperties properties = PublishProperties.encode(v5 ? publish.properties() : MessageProperties.NONE);
+        if (alias != null) {
+            properties.add(new IntegerProperty(MqttProperties.TOPIC_ALIAS, alias.number()));
+        }
         return new MqttPublishMessage(
                 new MqttFixedHeader(
                         MqttMessageType.PUBLISH,
-                        false,
+                        duplicate,
                         MqttQoS.valueOf(publish.qos().value()),
                         publish.retain(),
                         0),
                 new MqttPublishVariableHeader(
-                        publish.topic(),
-                        packetId,
-                        PublishProperties.encode(v5 ? publish.properties() : MessageProperties.NONE)),
+                        alias != null && alias.isEstablished() ? "" : publish.topic(), packetId, properties),
                 Unpooled.wrappedBuffer(publish.payload()));
+    }
+
+    static int topicAliasMaximum(MqttConnAckMessage message) {
+        return number(message, MqttProperties.TOPIC_ALIAS_MAXIMUM, 0);
     }
 
     /** With Retain As Published and No Local, which a shared subscription must not have (section 3.8.3.1). */
@@ -178,6 +191,7 @@ public final class Packets {
                 ByteBufUtil.getBytes(message.payload()),
                 qos,
                 header.isRetain(),
+                header.isDup(),
                 PublishProperties.decode(message.variableHeader().properties()),
                 message.variableHeader().properties().getProperties(MqttProperties.SUBSCRIPTION_IDENTIFIER).stream()
                         .map(identifier -> (Integer) identifier.value())

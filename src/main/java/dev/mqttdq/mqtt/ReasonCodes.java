@@ -9,6 +9,7 @@ public final class ReasonCodes {
     static final int FIRST_ERROR = 0x80;
     static final int SESSION_TAKEN_OVER = 0x8e;
     static final int PACKET_ID_IN_USE = 0x91;
+    static final int PACKET_ID_NOT_FOUND = 0x92;
 
     private static final Map<Integer, String> V5 = Map.ofEntries(
             Map.entry(0x80, "unspecified error"),

@@ -3,7 +3,11 @@ package dev.mqttdq.mqtt;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.BrokerSettings.SourceProtocol;
 import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.config.ServerAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,12 +65,35 @@ public record SessionSettings(
 
     /** Allows the fallback to MQTT 3.1.1 if the broker's {@code proto_ver} is {@code auto}. */
     public SessionSettings negotiatingVersion() {
-        return with(
-                options.withVersionFallback(version == ProtocolVersion.V5 && broker.protocol() == SourceProtocol.AUTO));
+        return with(options.with(
+                ConnectionOptions.Feature.VERSION_FALLBACK,
+                version == ProtocolVersion.V5 && broker.protocol() == SourceProtocol.AUTO));
     }
 
     public SessionSettings with(ConnectionOptions other) {
         return new SessionSettings(
                 broker, version, clientId, keepalive, sessionExpiry, receiveMaximum, maxPacketSize, will, other);
+    }
+
+    /** A subscriber's session exists on one server only. */
+    List<ServerAddress> servers() {
+        return receiving() ? List.of(broker.broker()) : broker.servers();
+    }
+
+    /** The server of this attempt. */
+    ServerAddress server() {
+        return servers().get(Math.floorMod(options.rotation(), servers().size()));
+    }
+
+    /** The server's addresses in the order for this attempt: each of its turns starts with the next one. */
+    <T> List<T> inTurn(List<T> addresses) {
+        List<T> rotated = new ArrayList<>(addresses);
+        Collections.rotate(rotated, -(options.rotation() / servers().size()));
+        return rotated;
+    }
+
+    public SessionSettings withSessionExpiry(Duration expiry) {
+        return new SessionSettings(
+                broker, version, clientId, keepalive, expiry, receiveMaximum, maxPacketSize, will, options);
     }
 }

@@ -49,7 +49,11 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
     }
 
     private record Publish(
-            Seat seat, OutboundPublish message, boolean alone, Consumer<@Nullable RemoteException> answer) {}
+            Seat seat,
+            OutboundPublish message,
+            Runnable onPubrec,
+            boolean alone,
+            Consumer<@Nullable RemoteException> answer) {}
 
     private void join(Seat seat) {
         SessionSettings present = settings;
@@ -94,7 +98,10 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
             Publish next = waiting.remove();
             sent.add(next);
             alone = next.alone;
-            present.publish(next.message, refusal -> answered(next, refusal));
+            present.publish(
+                    next.message,
+                    new PublishExchange(() -> next.seat.own.execute(next.onPubrec)),
+                    refusal -> answered(next, refusal));
         }
     }
 
@@ -152,6 +159,7 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
 
         private final SessionSettings wanted;
         private final EventLoop own;
+        private long bytesSent;
         private final SessionListener<PublishingConnection> listener;
 
         Seat(SessionSettings wanted, EventLoop own, SessionListener<PublishingConnection> listener) {
@@ -166,13 +174,15 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
         }
 
         @Override
-        public void publish(OutboundPublish publish, Consumer<@Nullable RemoteException> answer) {
-            add(new Publish(this, publish, false, answer));
+        public void publish(
+                OutboundPublish publish, PublishExchange exchange, Consumer<@Nullable RemoteException> answer) {
+            add(new Publish(this, publish, exchange.onPubrec, false, answer));
         }
 
         @Override
-        public void publishAlone(OutboundPublish publish, Consumer<@Nullable RemoteException> answer) {
-            add(new Publish(this, publish, true, answer));
+        public void publishAlone(
+                OutboundPublish publish, PublishExchange exchange, Consumer<@Nullable RemoteException> answer) {
+            add(new Publish(this, publish, exchange.onPubrec, true, answer));
         }
 
         @Override
@@ -181,7 +191,13 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
             return current != null && connack != null && current.isTransferring();
         }
 
+        @Override
+        public long bytesSent() {
+            return bytesSent;
+        }
+
         private void add(Publish publish) {
+            bytesSent += publish.message.packetSize();
             thread.execute(() -> {
                 if (seats.contains(this)) {
                     waiting.add(publish);

@@ -1,10 +1,12 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.mqtt.Network.Lane;
 import dev.mqttdq.mqtt.RemoteException.Reason;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -57,6 +59,8 @@ public final class SupervisedSession {
     private @Nullable Future<?> timer;
     private long connectedSince;
     private int unprovenConnections;
+    private int failedAttempts;
+    private int rotation;
 
     private record Role<C extends MqttConnection>(
             BiFunction<SessionSettings, SessionListener<C>, C> factory, SessionListener<C> listener) {}
@@ -101,7 +105,8 @@ public final class SupervisedSession {
         loop.assertOnLoop();
         if (state == State.WAITING) {
             cancelTimer();
-            timer = loop.schedule(delay, this::connect);
+            Duration longest = settings.get().broker().link().maxReconnectDelay();
+            timer = loop.schedule(longest != null && longest.compareTo(delay) < 0 ? longest : delay, this::connect);
         }
     }
 
@@ -151,13 +156,14 @@ public final class SupervisedSession {
     /** The present connection works: the next failure waits the shortest time again. */
     public void proved() {
         loop.assertOnLoop();
-        backOff.reset();
+
         unprovenConnections = 0;
     }
 
     private void connect() {
         state = State.CONNECTING;
-        SessionSettings now = settings.get();
+        SessionSettings wanted = settings.get();
+        SessionSettings now = wanted.with(wanted.options().withRotation(rotation));
         Attempt<?> next = new Attempt<>(now, role);
         attempt = next;
         Duration limit = now.broker().connectTimeout();
@@ -167,8 +173,8 @@ public final class SupervisedSession {
                         next,
                         new RemoteException(
                                 Reason.CONNECT_FAILED,
-                                "connection failed: no CONNACK from "
-                                        + now.broker().broker() + " within " + limit.toSeconds() + " s")));
+                                "connection failed: no CONNACK from " + now.server() + " within " + limit.toSeconds()
+                                        + " s")));
         next.connection.connect();
     }
 
@@ -179,7 +185,7 @@ public final class SupervisedSession {
         cancelTimer();
         state = State.CONNECTED;
         log.debug("{}: connected", which.settings.clientId());
-        changes.connected(this, which.settings.broker().broker());
+        changes.connected(this, which.settings.server());
         connectedSince = loop.nanoTime();
         which.listener.connected(which.connection, connack);
     }
@@ -190,20 +196,39 @@ public final class SupervisedSession {
         }
         boolean wasConnected = state == State.CONNECTED;
         if (wasConnected && loop.nanoTime() - connectedSince >= PROVEN_AFTER.toNanos()) {
-            backOff.reset();
+            // The preferred server may be back by now.
+            rotation = 0;
+
             unprovenConnections = 0;
         }
         cancelTimer();
         attempt = null;
         which.connection.abort();
         state = State.WAITING;
-        Duration afterFailure = backOff.next();
-        // The broker is reachable again, so the failed attempts of a past outage no longer count.
-        Duration delay = wasConnected ? backOff.after(++unprovenConnections) : afterFailure;
+        Duration delay = nextDelay(which.settings, wasConnected);
         log.debug("{}: {}; next attempt in {} ms", which.settings.clientId(), reason.getMessage(), delay.toMillis());
-        changes.disconnected(this, which.settings.broker().broker(), reason);
+        changes.disconnected(this, which.settings.server(), reason);
         timer = loop.schedule(delay, this::connect);
         role.listener().disconnected(reason);
+    }
+
+    private Duration nextDelay(SessionSettings failed, boolean wasConnected) {
+        Duration longest = failed.broker().link().maxReconnectDelay();
+        BackOff delays = longest == null ? backOff : backOff.upTo(longest);
+        if (wasConnected) {
+            // The broker is reachable, so the failed attempts of a past outage no longer count.
+            failedAttempts = 0;
+            return delays.after(++unprovenConnections);
+        }
+        rotation++;
+        int servers = failed.servers().size();
+        // The back-off grows only when every server has failed.
+        return delays.after(++failedAttempts % servers == 0 ? unprovenConnections + failedAttempts / servers : 1);
+    }
+
+    /** The server of the current connection or attempt. */
+    public ServerAddress server() {
+        return Objects.requireNonNull(attempt).settings.server();
     }
 
     private void cancelTimer() {

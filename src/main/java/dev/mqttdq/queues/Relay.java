@@ -91,6 +91,7 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
                 ProfileOverrides.NONE,
                 KEEP_ALIVE,
                 0,
+                BrokerSettings.LinkSettings.DEFAULT,
                 SourceProtocol.V5,
                 KEEP_ALIVE,
                 "",
@@ -103,7 +104,7 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
                 null,
                 entrance.certificates());
         SessionSettings settings = SessionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry())
-                .with(ConnectionOptions.DEFAULT.announcingPacketLimit());
+                .with(ConnectionOptions.DEFAULT.with(ConnectionOptions.Feature.ANNOUNCE_PACKET_LIMIT, true));
         session = SupervisedSession.subscribing(
                 changes,
                 loop,

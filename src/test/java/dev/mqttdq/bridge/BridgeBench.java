@@ -15,7 +15,7 @@ import org.awaitility.Awaitility;
  * memory, with the same messages in the same run: publisher, brokers, the service and the subscriber share one machine. Prints
  * a table in Markdown.
  *
- * <p>Arguments: messages for each figure (100,000), QoS (1), {@code proto_ver} towards the remote (v4).
+ * <p>Arguments: messages for each figure (100,000), QoS (1), {@code proto_ver} towards the remote (v4), {@code max_inflight} (32).
  */
 final class BridgeBench {
 
@@ -31,11 +31,13 @@ final class BridgeBench {
     private final int messages;
     private final int qos;
     private final String version;
+    private final String maxInflight;
 
     private BridgeBench(String[] args) {
         messages = args.length > 0 ? Integer.parseInt(args[0]) : 100_000;
         qos = args.length > 1 ? Integer.parseInt(args[1]) : 1;
         version = args.length > 2 ? args[2] : "v4";
+        maxInflight = args.length > 3 ? args[3] : "32";
     }
 
     public static void main(String[] args) throws Exception {
@@ -106,7 +108,8 @@ final class BridgeBench {
                         .jvmOption("-XX:+UseG1GC")
                         .jvmOption("-Xmx512m")
                         .jvmOption("-XX:-UseDynamicNumberOfCompilerThreads")
-                        .config(CONFIG.formatted(local.address(), remote.address(), version))
+                        .config(CONFIG.formatted(local.address(), remote.address(), version)
+                                + "bridges.bench.max_inflight = " + maxInflight)
                         .start()
                         .awaitReady()) {
             service.status().awaitOk("bench");

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
@@ -449,7 +450,8 @@ class BridgeManagerTest {
                 configurations::isComplete,
                 System::nanoTime,
                 InstantSource.system(),
-                network);
+                network,
+                new RemoteLinks());
         manager = new BridgeManager(configurations, parts, new Times(RETRY, stopLimit));
     }
 

@@ -3,6 +3,7 @@ package dev.mqttdq.bridge;
 import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.BridgeSnapshot.Losing;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.time.Instant;
@@ -215,6 +216,10 @@ public final class BridgeSnapshotBuilder {
                 false,
                 List.of(),
                 0,
-                0);
+                0,
+                0,
+                0,
+                0,
+                Bottleneck.NONE);
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.flow.Bottleneck;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -98,7 +99,11 @@ class StatusRulesTest {
                     !clusterComplete,
                     List.of(),
                     0,
-                    0);
+                    0,
+                    0,
+                    0,
+                    0,
+                    Bottleneck.NONE);
         }
     }
 

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.MessageLog;
 import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
@@ -40,7 +41,7 @@ class TortureIT {
     private static final long SEED = Long.getLong("torture.seed", System.nanoTime());
     private static final int LONGEST_FAULT_MILLIS = 4_000;
     private static final Duration PATIENCE = Duration.ofMinutes(3);
-    private static final List<String> BRIDGES = List.of("old", "new");
+    private static final List<String> BRIDGES = List.of("old", "new", "tuned");
     private static final String[] ONCE = topics(0);
     private static final String[] TWICE = topics(5);
 
@@ -67,13 +68,17 @@ class TortureIT {
                     .config("""
                             local { server = "%s", keepalive_s = 4 }
                             remotes { far { server = "%s" } }
+                            remotes.capped { server = "127.0.0.1:%d", fallback_servers = ["%2$s"]
+                                             max_bytes_per_second = 1MB, max_reconnect_delay_s = 2 }
                             bridges {
+                              tuned { remote = capped, proto_ver = v5, filter_topic = "tuned/#", remote_topic = "fwd/${topic}"
+                                      keepalive_s = 4, ack_timeout_s = 4, max_inflight = auto, remote_session = persistent }
                               old { remote = far, proto_ver = v4, filter_topic = "old/#", remote_topic = "fwd/${topic}"
                                     keepalive_s = 4, ack_timeout_s = 4 }
-                              new { remote = far, proto_ver = v5, filter_topic = "new/#", remote_topic = "fwd/${topic}"
+                              new { remote = far, priority = 5, proto_ver = v5, filter_topic = "new/#", remote_topic = "fwd/${topic}"
                                     keepalive_s = 4, ack_timeout_s = 4 }
                             }
-                            """.formatted(toLocal.address(), toRemote.address()));
+                            """.formatted(toLocal.address(), toRemote.address(), Ports.free()));
             for (int kill = 0; kill < KILLS; kill++) {
                 try (ServiceProcess service = builder.start().awaitReady()) {
                     torment(DURATION.dividedBy(KILLS + 1), publisher, toLocal, toRemote);

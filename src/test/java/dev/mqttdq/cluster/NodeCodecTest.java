@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mqttdq.bridge.BridgeSnapshot;
 import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.store.DropReason;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -89,7 +90,11 @@ class NodeCodecTest {
                         false,
                         List.of(),
                         0,
-                        0));
+                        0,
+                        0,
+                        0,
+                        0,
+                        Bottleneck.NONE));
     }
 
     @Test

@@ -60,6 +60,7 @@ class EffectiveConfigurationTest {
     void showsEveryField() {
         Configuration configuration = ConfigurationSources.valid("""
                         renamed_from = x, source = s, exclude_topic = x, strip_prefix = "a/", site = x, proto_ver = v5
+                        priority = 1, max_inflight = auto
                         """, """
                         connections = 1
                         ssl { sni = s, cacertfile = a, certfile = b, keyfile = c, alpn = d }
@@ -67,6 +68,7 @@ class EffectiveConfigurationTest {
                         username_file = e, password_file = f, proxy = "http://me:pass@proxy:1"
                         proto_ver = v4, keepalive_s = 1, clientid_prefix = c, session_expiry_s = 1, receive_maximum = 1
                         max_packet_size = 1MB, subscribe_qos = 1, retain_handling = 1, watch_drops = false
+                        fallback_servers = ["b:1"], max_reconnect_delay_s = 5, max_bytes_per_second = 8KB, topic_aliases = false
                         profile_limits { max_qos = 1, retain = false, will = false, max_payload_bytes = 1
                           max_topic_bytes = 99, max_topic_levels = 9, max_inflight = 1, max_publish_rate = 1 } }
                         s { server = h
@@ -80,7 +82,9 @@ class EffectiveConfigurationTest {
         assertThat(keys(SettingsTree.map(
                         EffectiveConfiguration.all(configuration, Map.of()).get("local"))))
                 .containsAll(keys(BrokerSettings.class).stream()
-                        .filter(key -> !key.matches("ssl\\.(sni|alpn|.*file)|.*_file|proxy|profile|.*max_qos"))
+                        .filter(
+                                key -> !key.matches(
+                                        "ssl\\.(sni|alpn|.*file)|.*_file|proxy|profile|.*max_qos|fallback_servers|max_reconnect_delay_s"))
                         .toList());
     }
 

@@ -111,11 +111,10 @@ class RoutesTest {
     }
 
     @Test
-    void noRemoteIsNamedLocal() {
+    void aRemoteNamedLocalIsStillAccepted() {
         assertThat(ConfigurationSources.hocon("remotes { local { server = h } }")
                         .problems())
-                .extracting(Problem::key)
-                .containsExactly("remotes");
+                .isEmpty();
     }
 
     @Test

@@ -587,7 +587,7 @@ class PartitionFeedTest {
 
     @SuppressWarnings("NullAway") // A feed asks a delivery for its message and attempt only.
     private Delivery delivery(StoredMessage message) {
-        return new Delivery(null, feed, message, null, feed.past(message), 0);
+        return new Delivery(null, feed, message, null, feed.past(message), null);
     }
 
     /** As if each message had been alone when the connection ended. */

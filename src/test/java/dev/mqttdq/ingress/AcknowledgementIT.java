@@ -127,12 +127,11 @@ class AcknowledgementIT {
             broker.awaitReceived(CONNECT, 2);
             side.awaitSubscribed();
             redeliver("a", qos, 11);
-            queue.awaitSize(2);
 
             assertThat(broker.awaitReceived(acknowledgement, 1))
                     .extracting(Packet::connection)
                     .containsExactly(2);
-            assertThat(queue.texts()).containsExactly("a", "a");
+            assertThat(queue.texts()).isEqualTo(qos == 1 ? List.of("a", "a") : List.of("a"));
         }
     }
 
@@ -146,9 +145,10 @@ class AcknowledgementIT {
             side.awaitSubscribed();
             redeliver("a", qos, 11);
             publish("b", qos, 12);
-            queue.awaitSize(3);
+            List<String> expected = qos == 1 ? List.of("a", "a", "b") : List.of("a", "b");
+            queue.awaitSize(expected.size());
 
-            assertThat(queue.texts()).containsExactly("a", "a", "b");
+            assertThat(queue.texts()).isEqualTo(expected);
             assertThat(broker.awaitReceived(qos == 1 ? PUBACK : PUBCOMP, qos == 1 ? 3 : 2))
                     .extracting(Packet::packetId)
                     .endsWith(11, 12);

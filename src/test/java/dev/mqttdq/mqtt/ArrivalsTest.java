@@ -69,6 +69,7 @@ class ArrivalsTest {
     }
 
     private static InboundPublish publish(int packetId, Qos qos, int bytes) {
-        return new InboundPublish(packetId, "t", new byte[bytes], qos, false, MessageProperties.NONE, List.of(), null);
+        return new InboundPublish(
+                packetId, "t", new byte[bytes], qos, false, false, MessageProperties.NONE, List.of(), null);
     }
 }

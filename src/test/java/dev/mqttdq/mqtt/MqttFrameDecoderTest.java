@@ -89,6 +89,7 @@ class MqttFrameDecoderTest {
                         message.payload(),
                         qos,
                         retain,
+                        false,
                         MessageProperties.NONE,
                         List.of(),
                         new InboundPublish.Skipped(InboundPublish.Defect.TOO_LARGE, remaining + 5)));

@@ -42,6 +42,9 @@ public final class BridgeSettingsBuilder {
     private QosRule remoteQos = QosRule.KEEP;
     private RetainRule remoteRetain = RetainRule.KEEP;
     private int maxInflight = 32;
+    private int priority;
+    private BridgeSettings.RemoteSession session = BridgeSettings.RemoteSession.CLEAN;
+    private BrokerSettings.LinkSettings link = BrokerSettings.LinkSettings.DEFAULT;
     private int maxPublishRetries = -1;
     private Duration ackTimeout = Duration.ofSeconds(30);
     private Duration topicInterval = Duration.ZERO;
@@ -158,6 +161,22 @@ public final class BridgeSettingsBuilder {
         return this;
     }
 
+    public BridgeSettingsBuilder priority(int priority) {
+        this.priority = priority;
+        return this;
+    }
+
+    public BridgeSettingsBuilder persistentSession() {
+        session = BridgeSettings.RemoteSession.PERSISTENT;
+        return this;
+    }
+
+    /** Link settings as they are written, by key. */
+    public BridgeSettingsBuilder link(Map<String, Object> written) {
+        link = TestSettings.read(BrokerSettings.LinkSettings.class, written);
+        return this;
+    }
+
     public BridgeSettingsBuilder keep(Keep keep) {
         this.keep = keep;
         return this;
@@ -178,6 +197,8 @@ public final class BridgeSettingsBuilder {
                         Map.entry("filterTopic", TopicFilters.of("#")),
                         Map.entry("remoteTopic", new TopicTemplate(remoteTopic)),
                         Map.entry("maxInflight", maxInflight),
+                        Map.entry("priority", priority),
+                        Map.entry("remoteSession", session),
                         Map.entry("remoteQos", remoteQos),
                         Map.entry("remoteRetain", remoteRetain),
                         Map.entry("maxPublishRetries", maxPublishRetries),
@@ -204,6 +225,7 @@ public final class BridgeSettingsBuilder {
                 access,
                 "connectTimeout",
                 connectTimeout));
+        given.put("link", link);
         if (profile != null) {
             given.put("profile", profile);
         }

@@ -8,6 +8,8 @@ import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.egress.RemotePublisher;
 import dev.mqttdq.egress.SendingContext;
+import dev.mqttdq.egress.flow.FlowStats;
+import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.RetryAdvice;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
@@ -28,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.integration.channel.DirectChannel;
@@ -49,7 +52,7 @@ public final class RemoteSide implements AutoCloseable {
     private final List<PartitionQueue> partitions;
     private final ConnectorPool pool;
 
-    private RemoteSide(BridgeSettings settings, InstantSource clock) {
+    private RemoteSide(BridgeSettings settings, InstantSource clock, RemoteLinks links) {
         this.clock = clock;
         loops = new Loops(settings.name() + "-egress", clock);
         PartitionQueues queues = new PartitionQueues(new DiskLogStore(clock), clock, System::nanoTime);
@@ -68,7 +71,9 @@ public final class RemoteSide implements AutoCloseable {
                                 false,
                                 settings.queue().deadLetterBytes(),
                                 how -> CompletableFuture.completedFuture(deadLetters)),
-                        null));
+                        null,
+                        links,
+                        new LongAdder()));
     }
 
     /** Opened and sending. */
@@ -85,7 +90,18 @@ public final class RemoteSide implements AutoCloseable {
 
     /** Opened, but connected to nobody until {@link #start}. */
     public static RemoteSide opened(BridgeSettings settings, InstantSource clock) {
-        return new RemoteSide(settings, clock);
+        return new RemoteSide(settings, clock, new RemoteLinks());
+    }
+
+    /** Started, on links that other bridges share. */
+    public static RemoteSide sharing(BridgeSettings settings, RemoteLinks links) {
+        RemoteSide side = new RemoteSide(settings, InstantSource.system(), links);
+        side.start();
+        return side;
+    }
+
+    public FlowStats flow() {
+        return pool.flow();
     }
 
     public void start() {

@@ -8,6 +8,7 @@ import dev.mqttdq.cluster.ClusterView;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.queues.QueueStats;
 import dev.mqttdq.queues.QueueView;
@@ -59,6 +60,12 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
             "status",
             bridge -> Stream.of(BridgeStatus.values())
                     .map(status -> Map.entry(status.label(), status == bridge.status() ? 1L : 0L))
+                    .toList(),
+            Entry::getKey);
+    private static final Each<Entry<String, Long>> BOTTLENECK = BRIDGE.each(
+            "limit",
+            bridge -> Stream.of(Bottleneck.values())
+                    .map(limit -> Map.entry(limit.label(), limit == bridge.bottleneck() ? 1L : 0L))
                     .toList(),
             Entry::getKey);
     private static final Each<Entry<String, Long>> RETRY_REASON = BRIDGE.each(
@@ -140,6 +147,17 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "mqtt_dq_bridge_source_dropped_total",
                     "Messages that the source broker reported as dropped, over all its clients",
                     BridgeSnapshot::sourceDropped),
+            BRIDGE.series(
+                    "mqtt_dq_bridge_rtt_seconds",
+                    "Smoothed round-trip time of a publish, including queueing",
+                    bridge -> bridge.rttMs() / 1000.0),
+            BRIDGE.series("mqtt_dq_bridge_window_messages", "Messages that may be in flight", BridgeSnapshot::window),
+            BRIDGE.series(
+                    "mqtt_dq_bridge_sent_bytes_total", "MQTT bytes written to the remote", BridgeSnapshot::bytesSent),
+            BOTTLENECK.series(
+                    "mqtt_dq_bridge_bottleneck",
+                    "1 for the limit on the drain rate, 0 for the others",
+                    Entry::getValue),
             BUFFER.series("mqtt_dq_buffer_disk_bytes", "Bytes of the partition's files", BufferSnapshot::diskBytes),
             BUFFER.series(
                     "mqtt_dq_buffer_limit_bytes", "queue.max_total_bytes of the partition", BufferSnapshot::limitBytes),

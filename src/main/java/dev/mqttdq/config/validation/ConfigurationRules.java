@@ -67,6 +67,14 @@ public final class ConfigurationRules {
         } else if (bridge.bufferPoolSize() % bridge.poolSize() != 0) {
             findings.warn(path + ".buffer_pool_size is not a multiple of pool_size: connections get uneven shares");
         }
+        if (bridge.remoteSession() == BridgeSettings.RemoteSession.PERSISTENT
+                && (bridge.protoVer() == ProtocolVersion.V3 || bridge.remote().connections() > 0)) {
+            findings.refuse(
+                    path + ".remote_session",
+                    "persistent",
+                    "must be clean with proto_ver = v3 or with shared connections ("
+                            + bridge.remote().key() + ".connections)");
+        }
         String version = path + ".proto_ver";
         if (!findings.concern(version)) {
             checkPassword(bridge.remote(), bridge.protoVer(), version);

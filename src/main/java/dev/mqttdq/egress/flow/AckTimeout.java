@@ -55,4 +55,9 @@ public final class AckTimeout {
     public int minBytesPerSecond() {
         return minBytesPerSecond;
     }
+
+    /** A resumed session gets the full timeout for the same message. */
+    public void restart() {
+        awaited = null;
+    }
 }

@@ -8,14 +8,18 @@ import dev.mqttdq.mqtt.OutboundPublish;
 /** Limits the unacknowledged messages of one connection. Belongs to the connector's loop. */
 public final class InflightWindow {
 
+    private static final int MIN_READ_AHEAD = 32;
+    private static final int MAX_READ_AHEAD = 1_024;
+
     private final int maxInflight;
     private int receiveMaximum;
     private int maxQos2;
     private int messages;
     private int qos2;
 
+    /** @param maxInflight 0 leaves the window to the link */
     public InflightWindow(int maxInflight) {
-        this.maxInflight = maxInflight;
+        this.maxInflight = maxInflight == 0 ? Integer.MAX_VALUE : maxInflight;
     }
 
     /** Applies the limits of a new connection. */
@@ -28,7 +32,7 @@ public final class InflightWindow {
 
     /** Whether one more message of any QoS may be sent. */
     public boolean hasRoom() {
-        return messages < Math.min(maxInflight, receiveMaximum) && qos2 < maxQos2;
+        return messages < capacity() && qos2 < maxQos2;
     }
 
     public void add(OutboundPublish publish) {
@@ -43,5 +47,21 @@ public final class InflightWindow {
 
     public int size() {
         return messages;
+    }
+
+    public int capacity() {
+        return Math.min(maxInflight, receiveMaximum);
+    }
+
+    /** Whose limit a full window has reached. */
+    public Bottleneck limit() {
+        return messages >= receiveMaximum || qos2 >= maxQos2 ? Bottleneck.RECEIVE_MAXIMUM : Bottleneck.WINDOW;
+    }
+
+    /** How many messages to read from a partition at a time. */
+    public int readAhead() {
+        return maxInflight == Integer.MAX_VALUE
+                ? Math.max(MIN_READ_AHEAD, Math.min(MAX_READ_AHEAD, 2 * messages))
+                : maxInflight;
     }
 }

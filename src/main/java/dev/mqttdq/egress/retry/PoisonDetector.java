@@ -287,7 +287,8 @@ public final class PoisonDetector {
         lastFailure = now;
         // Retries are paced while connected, so that they do not delay new messages.
         reconnectDelay = state == State.RETRY || state == State.SIMILAR_CONTROL ? FIRST_DELAY : delay();
-        problem = describe(sent);
+        // A single failure is usually just a network fault.
+        problem = state == State.IDLE ? null : describe(sent);
         Suspect suspect = suspects.failed(message);
         current = suspect;
         if (!suspect.is(message)) {
@@ -343,7 +344,7 @@ public final class PoisonDetector {
         enter(State.IDLE, now);
     }
 
-    /** For the status; null unless a search is running. */
+    /** For the status; null unless publishing has failed repeatedly. */
     public @Nullable String problem() {
         return problem;
     }

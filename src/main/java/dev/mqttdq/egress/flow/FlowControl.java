@@ -1,0 +1,75 @@
+package dev.mqttdq.egress.flow;
+
+import java.time.Duration;
+
+/** Applies all limits on one connection's sending, and names the one that is reached. Belongs to the connector's loop. */
+public final class FlowControl {
+
+    private static final long CREDIT_CHECK = Duration.ofMillis(10).toNanos();
+
+    /** Bridges the moments in which a connector waits for the disk. */
+    private static final long BOTTLENECK_VISIBLE = Duration.ofSeconds(1).toNanos();
+
+    private final InflightWindow window;
+    private final LinkShare link;
+    private final RateLimit connectionRate;
+    private RateLimit bridgeRate;
+    private long throttledUntil;
+    private Bottleneck bottleneck = Bottleneck.NONE;
+    private long bottleneckAt;
+
+    public FlowControl(
+            InflightWindow window, LinkShare link, RateLimit connectionRate, RateLimit bridgeRate, long now) {
+        this.window = window;
+        this.link = link;
+        this.connectionRate = connectionRate;
+        this.bridgeRate = bridgeRate;
+        throttledUntil = now;
+    }
+
+    public void setBridgeRate(RateLimit rate) {
+        bridgeRate = rate;
+    }
+
+    public boolean hasRoom(long now) {
+        return window.hasRoom() && link.hasWindow() && now - throttledUntil >= 0;
+    }
+
+    /** Takes the rate permits for a message that is ready, or else sets {@link #throttledFor}. */
+    public boolean acquire(long now) {
+        long wait =
+                link.hasCredit() ? connectionRate.acquireWith(bridgeRate, now).toNanos() : CREDIT_CHECK;
+        throttledUntil = now + wait;
+        return wait == 0;
+    }
+
+    /** Nanoseconds until a rate limit should be tried again; zero or less if none is reached. */
+    public long throttledFor(long now) {
+        return throttledUntil - now;
+    }
+
+    /** Records why a batch ended. */
+    public void classify(boolean backlogged, boolean outOfMemory, long now) {
+        Bottleneck reached = backlogged ? reachedLimit(now) : outOfMemory ? Bottleneck.MEMORY : Bottleneck.NONE;
+        if (reached != Bottleneck.NONE) {
+            bottleneck = reached != Bottleneck.RATE_LIMIT && link.isCongested() ? Bottleneck.LINK : reached;
+            bottleneckAt = now;
+        } else if (now - bottleneckAt >= BOTTLENECK_VISIBLE) {
+            bottleneck = Bottleneck.NONE;
+        }
+    }
+
+    private Bottleneck reachedLimit(long now) {
+        if (throttledFor(now) > 0) {
+            return Bottleneck.RATE_LIMIT;
+        }
+        if (!window.hasRoom()) {
+            return window.limit();
+        }
+        return link.hasWindow() ? Bottleneck.NONE : Bottleneck.LINK;
+    }
+
+    public FlowStats stats() {
+        return new FlowStats(link.rttNanos(), Math.min(window.capacity(), link.windowMessages()), bottleneck);
+    }
+}

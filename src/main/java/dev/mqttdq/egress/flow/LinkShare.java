@@ -1,0 +1,128 @@
+package dev.mqttdq.egress.flow;
+
+import dev.mqttdq.message.Qos;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One connection's use of a {@link RemoteLink}. It counts per message without locking, and exchanges totals with the link before and
+ * after each batch. Belongs to the connector's loop.
+ */
+public final class LinkShare implements AutoCloseable {
+
+    private static final long QUEUEING_THRESHOLD = Duration.ofMillis(20).toNanos();
+    private static final int SMOOTHING = 8;
+
+    private final RemoteLink link;
+    private final RemoteLink.Member member;
+    private RemoteLink.Allowance allowance = RemoteLink.Allowance.UNLIMITED;
+    private boolean wantsWindow;
+    private long inflightBytes;
+
+    /** Follows the allowance at the pace of this connection's own acknowledgements, so that growth does not come as one burst. */
+    private long pacedWindow = WindowController.INITIAL_BYTES;
+
+    private long batchBytes;
+    private long meanCost;
+    private long acknowledgedBytes;
+    private @Nullable Sent lastAcknowledged;
+    private long smoothedRtt;
+    private long minRtt = Long.MAX_VALUE;
+
+    /**
+     * A message in flight.
+     *
+     * @param cost its bytes in the window; 0 for QoS 0, which is never acknowledged
+     */
+    public record Sent(long cost, long deliveredBefore, long atNanos) {}
+
+    LinkShare(RemoteLink link, int priority, boolean autoWindow) {
+        this.link = link;
+        member = new RemoteLink.Member(priority, autoWindow);
+        link.add(member);
+    }
+
+    /** Reports the acknowledgements since the last batch, and obtains a new allowance. */
+    public void beginBatch(long now) {
+        Sent last = lastAcknowledged;
+        if (last != null) {
+            long rtt = now - last.atNanos;
+            smoothedRtt = smoothedRtt == 0 ? rtt : smoothedRtt + (rtt - smoothedRtt) / SMOOTHING;
+            minRtt = Math.min(minRtt, rtt);
+            if (link.isManaged()) {
+                link.acknowledged(acknowledgedBytes, last.deliveredBefore, last.atNanos, rtt, now);
+            }
+            lastAcknowledged = null;
+        }
+        update(0, now);
+        pacedWindow = Math.max(
+                WindowController.INITIAL_BYTES, Math.min(allowance.windowBytes(), pacedWindow + 2 * acknowledgedBytes));
+        acknowledgedBytes = 0;
+    }
+
+    /**
+     * @param wireBytes written since the last batch
+     * @param backlogged whether more messages are ready
+     */
+    public void endBatch(long wireBytes, boolean backlogged, long now) {
+        wantsWindow = backlogged && !hasWindow();
+        update(wireBytes, now);
+    }
+
+    private void update(long wireBytes, long now) {
+        batchBytes = 0;
+        allowance = link.isManaged()
+                ? link.update(member, inflightBytes, wireBytes, wantsWindow, now)
+                : RemoteLink.Allowance.UNLIMITED;
+    }
+
+    public boolean hasWindow() {
+        return inflightBytes == 0
+                || allowance.windowBytes() == Long.MAX_VALUE
+                || inflightBytes < Math.min(pacedWindow, allowance.windowBytes());
+    }
+
+    /** Whether {@code max_bytes_per_second} allows another message. */
+    public boolean hasCredit() {
+        return batchBytes < allowance.creditBytes();
+    }
+
+    public Sent send(long bytes, Qos qos, long now) {
+        Sent sent = new Sent(qos == Qos.AT_MOST_ONCE ? 0 : bytes, allowance.delivered(), now);
+        inflightBytes += sent.cost();
+        batchBytes += bytes;
+        meanCost = meanCost == 0 ? sent.cost() : meanCost + (sent.cost() - meanCost) / SMOOTHING;
+        return sent;
+    }
+
+    /** @param acknowledged whether the remote responded, on the connection on which it was sent */
+    public void complete(Sent sent, boolean acknowledged) {
+        inflightBytes -= sent.cost();
+        if (acknowledged) {
+            acknowledgedBytes += sent.cost;
+            lastAcknowledged = sent;
+        }
+    }
+
+    /** The window in messages of the recent size. */
+    public long windowMessages() {
+        return meanCost == 0 && allowance.windowBytes() != Long.MAX_VALUE
+                ? 1
+                : Math.max(1, allowance.windowBytes() / Math.max(1, meanCost));
+    }
+
+    /** Includes queueing; 0 before the first acknowledgement. */
+    public long rttNanos() {
+        return smoothedRtt;
+    }
+
+    /** Whether messages queue up on the way, so that a larger window would not help. */
+    public boolean isCongested() {
+        return smoothedRtt - minRtt > minRtt / 2 + QUEUEING_THRESHOLD;
+    }
+
+    @Override
+    public void close() {
+        link.remove(member);
+    }
+}

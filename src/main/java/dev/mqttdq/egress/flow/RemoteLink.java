@@ -1,0 +1,166 @@
+package dev.mqttdq.egress.flow;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * Divides the window and the byte rate of one remote among its connections, weighted by priority. Only connections that want more take
+ * part, so no capacity is wasted. An idle connection may always send one message: an alarm waits only for the link's own short queue,
+ * and no connection has to wake another. Thread-safe; connections call it once per batch.
+ */
+final class RemoteLink {
+
+    private static final double SECOND = 1e9;
+    private static final double WEIGHT_PER_LEVEL = 8;
+
+    /** Keeps the lowest priorities from starving. */
+    private static final double MAX_WEIGHT_RATIO = 64;
+
+    private static final double BURST_SECONDS = 0.05;
+
+    /** One connection; guarded by the link. */
+    static final class Member {
+        private final int priority;
+        private final boolean autoWindow;
+        private double weight;
+        private boolean windowed;
+        private boolean wantsWindow;
+        private long inflightBytes;
+
+        /** Bytes sent that the rate cap has not covered yet. */
+        private double debt;
+
+        Member(int priority, boolean autoWindow) {
+            this.priority = priority;
+            this.autoWindow = autoWindow;
+        }
+    }
+
+    /**
+     * What a connection may do until its next update.
+     *
+     * @param creditBytes may be sent under the rate cap; the last message may exceed it
+     * @param delivered the total of bytes acknowledged on the link
+     */
+    record Allowance(long windowBytes, long creditBytes, long delivered) {
+        static final Allowance UNLIMITED = new Allowance(Long.MAX_VALUE, Long.MAX_VALUE, 0);
+    }
+
+    private final long maxBytesPerSecond;
+    private final List<Member> members = new ArrayList<>();
+    private final WindowController controller = new WindowController();
+    private long delivered;
+    private long repaidAt;
+    private volatile boolean managed;
+
+    /** @param maxBytesPerSecond 0 for no cap */
+    RemoteLink(long maxBytesPerSecond) {
+        this.maxBytesPerSecond = maxBytesPerSecond;
+    }
+
+    synchronized void add(Member member) {
+        members.add(member);
+        rank();
+    }
+
+    synchronized void remove(Member member) {
+        members.remove(member);
+        rank();
+    }
+
+    synchronized boolean isUnused() {
+        return members.isEmpty();
+    }
+
+    /** False if no setting asks for coordination, so that connections can skip the lock. */
+    boolean isManaged() {
+        return managed;
+    }
+
+    private void rank() {
+        List<Integer> levels = members.stream()
+                .map(member -> member.priority)
+                .distinct()
+                .sorted()
+                .toList();
+        for (Member member : members) {
+            int level = levels.indexOf(member.priority);
+            member.weight = Math.pow(WEIGHT_PER_LEVEL, level);
+            // Fixed windows would fill the link's queue, where priorities have no effect.
+            member.windowed = member.autoWindow || levels.size() > 1;
+        }
+        managed = maxBytesPerSecond > 0 || members.stream().anyMatch(member -> member.windowed);
+    }
+
+    /** Records a batch of acknowledgements; the other arguments describe its last message. */
+    synchronized void acknowledged(long bytes, long deliveredAtSend, long sentAt, long rtt, long now) {
+        delivered += bytes;
+        controller.acknowledged(delivered - deliveredAtSend, sentAt, rtt, now);
+    }
+
+    /** @param sentBytes since the last update */
+    synchronized Allowance update(Member member, long inflightBytes, long sentBytes, boolean wantsWindow, long now) {
+        member.inflightBytes = inflightBytes;
+        member.wantsWindow = wantsWindow;
+        long credit = Long.MAX_VALUE;
+        if (maxBytesPerSecond > 0) {
+            repay(now);
+            member.debt += sentBytes;
+            long senders = members.stream()
+                    .filter(other -> other == member || other.debt > 0)
+                    .count();
+            credit = (long) Math.ceil(maxBytesPerSecond * BURST_SECONDS / senders - member.debt);
+        }
+        return new Allowance(member.windowed ? windowOf(member, now) : Long.MAX_VALUE, credit, delivered);
+    }
+
+    private long windowOf(Member member, long now) {
+        long total = 0;
+        long uncontested = 0;
+        List<Member> contenders = new ArrayList<>();
+        for (Member other : members) {
+            total += other.inflightBytes;
+            if (other == member || other.wantsWindow) {
+                contenders.add(other);
+            } else {
+                uncontested += other.inflightBytes;
+            }
+        }
+        if (total == 0) {
+            controller.idle(now);
+        }
+        long window = controller.windowBytes();
+        long share = (long) ((window - uncontested) * shares(contenders).applyAsDouble(member));
+        return Math.min(share, member.inflightBytes + window - total);
+    }
+
+    /** Spends the bytes that the cap has allowed since the last call; what one debtor does not need goes to the others. */
+    private void repay(long now) {
+        List<Member> debtors = new ArrayList<>(members);
+        debtors.removeIf(member -> member.debt <= 0);
+        if (!debtors.isEmpty() && now - repaidAt <= 0) {
+            return;
+        }
+        double budget = (now - repaidAt) / SECOND * maxBytesPerSecond;
+        repaidAt = now;
+        do {
+            ToDoubleFunction<Member> shares = shares(debtors);
+            double offered = budget;
+            for (Member debtor : debtors) {
+                double paid = Math.min(debtor.debt, offered * shares.applyAsDouble(debtor));
+                debtor.debt -= paid;
+                budget -= paid;
+            }
+        } while (debtors.removeIf(member -> member.debt <= 0));
+    }
+
+    private static ToDoubleFunction<Member> shares(List<Member> contenders) {
+        double floor =
+                contenders.stream().mapToDouble(member -> member.weight).max().orElse(0) / MAX_WEIGHT_RATIO;
+        double sum = contenders.stream()
+                .mapToDouble(member -> Math.max(floor, member.weight))
+                .sum();
+        return member -> Math.max(floor, member.weight) / sum;
+    }
+}

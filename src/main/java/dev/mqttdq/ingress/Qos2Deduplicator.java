@@ -1,0 +1,46 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.InboundPublish;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.zip.CRC32C;
+
+/**
+ * Recognizes a QoS 2 message that the broker redelivers on a resumed session because our PUBREC did not reach it. The packet ID alone
+ * would do by the specification. The DUP flag and a checksum are compared too, so that a broker that reuses an ID early cannot cause a
+ * loss. Bounded by the number of packet IDs; belongs to the session's I/O thread.
+ */
+final class Qos2Deduplicator {
+
+    private record Unreleased(long checksum, AckSequence.Ticket ticket) {}
+
+    private final Map<Integer, Unreleased> byPacketId = new HashMap<>();
+
+    /** If this is a redelivery, its ticket completes together with the original's. */
+    boolean isRedelivery(InboundPublish publish, AckSequence.Ticket ticket) {
+        if (publish.qos() != Qos.EXACTLY_ONCE) {
+            return false;
+        }
+        CRC32C crc = new CRC32C();
+        crc.update(publish.payload());
+        long checksum = ((long) publish.topic().hashCode() << Integer.SIZE) | crc.getValue();
+        Unreleased original = byPacketId.get(publish.packetId());
+        if (publish.duplicate()
+                && original != null
+                && original.checksum == checksum
+                && original.ticket.completeAlso(ticket)) {
+            return true;
+        }
+        byPacketId.put(publish.packetId(), new Unreleased(checksum, ticket));
+        return false;
+    }
+
+    void released(int packetId) {
+        byPacketId.remove(packetId);
+    }
+
+    void clear() {
+        byPacketId.clear();
+    }
+}

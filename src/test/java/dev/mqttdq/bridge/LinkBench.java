@@ -1,0 +1,148 @@
+package dev.mqttdq.bridge;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.testkit.EmulatedLink;
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Programs;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * Measures link utilization, alarm latency and bytes per message while a backlog drains over an emulated link, for this service and
+ * for mosquitto's bridge, each with default and tuned settings. Arguments are links as {@code KBIT:RTT_MS}.
+ */
+final class LinkBench {
+
+    private static final int PAYLOAD_BYTES = 256;
+    private static final int PHASE_SECONDS = 10;
+    private static final String CONFIG = """
+            local { server = "%1$s" }
+            remotes.far { server = "127.0.0.1:%2$d" }
+            bridges {
+              bulk { remote = far, filter_topic = "devices/#", remote_topic = "${topic}"
+                %3$s }
+              alarms { remote = far, filter_topic = "alarm", remote_topic = "${topic}"
+                %4$s }
+            }
+            """;
+
+    private final int kbit;
+    private final int rttMillis;
+
+    private LinkBench(String link) {
+        kbit = Integer.parseInt(link.substring(0, link.indexOf(':')));
+        rttMillis = Integer.parseInt(link.substring(link.indexOf(':') + 1));
+    }
+
+    public static void main(String[] args) throws Exception {
+        List<String> rows = new ArrayList<>();
+        for (String link : args.length > 0 ? List.of(args) : List.of("64:600", "10000:80", "10000:600")) {
+            LinkBench bench = new LinkBench(link);
+            rows.addAll(
+                    List.of(bench.service(false), bench.service(true), bench.mosquitto(false), bench.mosquitto(true)));
+        }
+        System.out.println(
+                "| Link | Bridge | Utilization | Alarm latency | Bytes per message |\n|---|---|---:|---:|---:|");
+        rows.forEach(System.out::println);
+    }
+
+    private EmulatedLink linkTo(Mosquitto remote) throws IOException {
+        return new EmulatedLink(remote.port(), kbit * 1_000L, Duration.ofMillis(rttMillis), Duration.ofSeconds(30));
+    }
+
+    private static Mosquitto broker(int maxInflight, String... lines) {
+        Mosquitto broker = Mosquitto.builder()
+                .maxInflight(maxInflight)
+                .lines("log_type none")
+                .lines(lines)
+                .build();
+        broker.start();
+        return broker;
+    }
+
+    private String service(boolean tuned) throws Exception {
+        Path data = Files.createTempDirectory("link-bench");
+        try (Mosquitto remote = broker(65_535);
+                Mosquitto local = broker(1_000);
+                EmulatedLink link = linkTo(remote);
+                ServiceProcess service = ServiceProcess.builder("link-bench", data)
+                        .config(CONFIG.formatted(
+                                local.address(),
+                                link.port(),
+                                tuned ? "max_inflight = auto, proto_ver = v5" : "",
+                                tuned ? "priority = 9" : ""))
+                        .start()
+                        .awaitReady()) {
+            service.status().awaitOk("bulk");
+            service.status().awaitOk("alarms");
+            return measure(tuned ? "mqtt-dq, auto window, priority, v5" : "mqtt-dq, default", local, remote, link);
+        } finally {
+            FileSystemUtils.deleteRecursively(data);
+        }
+    }
+
+    /** Alarms get a connection of their own, as in the service. The tuned window is twice the bandwidth-delay product. */
+    private String mosquitto(boolean tuned) throws Exception {
+        int window = tuned ? (int) Math.max(2, Math.min(65_535, 2L * kbit * rttMillis / 8 / PAYLOAD_BYTES)) : 20;
+        try (Mosquitto remote = broker(65_535);
+                EmulatedLink link = linkTo(remote);
+                Mosquitto local = broker(
+                        window,
+                        "connection bulk",
+                        "address 127.0.0.1:" + link.port(),
+                        "topic devices/# out 1",
+                        "connection alarms",
+                        "address 127.0.0.1:" + link.port(),
+                        "topic alarm out 1")) {
+            Process help = new ProcessBuilder(Programs.require("mosquitto").toString(), "-h").start();
+            String version = new String(help.getInputStream().readAllBytes(), UTF_8)
+                    .lines()
+                    .findFirst()
+                    .orElseThrow();
+            return measure(version + (tuned ? ", window " + window : ", default"), local, remote, link);
+        }
+    }
+
+    private String measure(String bridge, Mosquitto local, Mosquitto remote, EmulatedLink link) throws Exception {
+        try (LoadClient publisher = new LoadClient(local.port(), "publisher");
+                LoadClient counter = new LoadClient(remote.port(), "counter").subscribe("devices/#", 0);
+                Publisher alarm = Publisher.to(local);
+                Subscriber alarms = Subscriber.to(remote, "alarm")) {
+            long bytesPerSecond = kbit * 1_000L / 8;
+            long started = System.nanoTime();
+            publisher.publish((int) (4 * PHASE_SECONDS * bytesPerSecond / PAYLOAD_BYTES), 1, PAYLOAD_BYTES);
+            TimeUnit.NANOSECONDS.sleep(started + TimeUnit.SECONDS.toNanos(PHASE_SECONDS) - System.nanoTime());
+
+            long bytesBefore = link.bytesDelivered();
+            int messagesBefore = counter.arrived();
+            TimeUnit.SECONDS.sleep(PHASE_SECONDS);
+            double bytes = (double) (link.bytesDelivered() - bytesBefore);
+            int messages = counter.arrived() - messagesBefore;
+
+            long raised = System.nanoTime();
+            alarm.publish("alarm", 1);
+            await().atMost(Duration.ofMinutes(2))
+                    .pollInterval(Duration.ofMillis(5))
+                    .until(() -> alarms.log().distinct() > 0);
+            return "| %,d kbit/s, %d ms | %s | %.0f %% | %.2f s | %.0f |"
+                    .formatted(
+                            kbit,
+                            rttMillis,
+                            bridge,
+                            100 * bytes / PHASE_SECONDS / bytesPerSecond,
+                            (System.nanoTime() - raised) / 1e9,
+                            bytes / messages);
+        }
+    }
+}
