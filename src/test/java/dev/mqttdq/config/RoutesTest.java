@@ -111,10 +111,15 @@ class RoutesTest {
     }
 
     @Test
-    void aRemoteNamedLocalIsStillAccepted() {
-        assertThat(ConfigurationSources.hocon("remotes { local { server = h } }")
-                        .problems())
-                .isEmpty();
+    void aRemoteNamedLocalIsTheDestinationAndNeverTheSource() {
+        Configuration configuration = ConfigurationSources.hocon("""
+                remotes.local.server = h
+                bridges.up { remote = local, filter_topic = "a/#", remote_topic = "${topic}" }
+                """).configuration();
+
+        assertThat(bridge(configuration, "up").remote().key()).isEqualTo("remotes.local");
+        assertThat(bridge(configuration, "up").source()).isEqualTo(configuration.local());
+        assertThat(configuration.notices()).anyMatch(notice -> notice.toString().contains("deprecated"));
     }
 
     @Test

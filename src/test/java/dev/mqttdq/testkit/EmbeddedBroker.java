@@ -14,12 +14,12 @@ public final class EmbeddedBroker implements TestBroker {
     private final int port;
     private @Nullable EmbeddedHiveMQ broker;
 
-    private EmbeddedBroker(int port) {
+    private EmbeddedBroker(int port, String config) {
         this.port = port;
         directory.createDirectory("data");
         directory.createDirectory("extensions");
         directory.createDirectory("conf");
-        directory.write("conf/config.xml", config(port));
+        directory.write("conf/config.xml", config);
     }
 
     /** For everybody, running. */
@@ -29,12 +29,16 @@ public final class EmbeddedBroker implements TestBroker {
 
     /** As {@link #started()}, on a port of the caller's choice. */
     public static EmbeddedBroker started(int port) {
-        EmbeddedBroker broker = new EmbeddedBroker(port);
+        EmbeddedBroker broker = new EmbeddedBroker(port, config(port));
         broker.start();
         return broker;
     }
 
-    @Override
+    /** With HiveMQ's own limits; not started yet. */
+public static EmbeddedBroker withDefaultLimits() { int port = Ports.free();
+return new EmbeddedBroker(port, config(port).replaceFirst("(?s)<mqtt>.*</mqtt>", "")); }
+
+@Override
     public int port() {
         return port;
     }

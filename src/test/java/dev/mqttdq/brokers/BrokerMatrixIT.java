@@ -1,0 +1,90 @@
+package dev.mqttdq.brokers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import java.time.Duration;
+import static org.awaitility.Awaitility.await;
+import java.util.List;
+import java.util.TreeMap;
+import dev.mqttdq.testkit.TcpProxy;
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.EmbeddedBroker;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.api.io.TempDir;
+import dev.mqttdq.testkit.ServiceProcess;
+import java.util.Map;
+import dev.mqttdq.testkit.TestBroker;
+import java.nio.file.Path;
+import java.util.function.Function;
+import org.junit.jupiter.api.Named;
+import java.util.stream.Stream;
+import dev.mqttdq.testkit.RequiresPrograms;
+import org.junit.jupiter.api.Tag;
+
+/** Each broker with its default limits, as source and as remote; {@code docs/install/broker-compatibility.md} has the results. */
+@Tag("system")
+@RequiresPrograms("mosquitto")
+class BrokerMatrixIT {
+
+    private static final int BURST = 10_000;
+    private static final int DURING_OUTAGE = 2_000;
+
+    /** Below every broker's default limit for an offline session. */
+    private static final int AROUND_KILL = 400;
+
+    static Stream<Named<Function<Path, TestBroker>>> brokers() {
+        return Stream.of(
+                Named.of("mosquitto", BrokerProcess::mosquitto),
+                Named.of("HiveMQ CE", directory -> EmbeddedBroker.withDefaultLimits()),
+                Named.of("RabbitMQ", BrokerProcess::rabbitMq),
+                Named.of("Artemis", BrokerProcess::artemis),
+                Named.of("NATS", BrokerProcess::nats));
+    }
+
+    @ParameterizedTest
+    @MethodSource("brokers")
+    void everyMessageArrives(Function<Path, TestBroker> factory, @TempDir Path directory) throws Exception {
+        try (TestBroker broker = factory.apply(directory);
+                Mosquitto reference = Mosquitto.started();
+                TcpProxy toBroker = TcpProxy.to(broker);
+                TcpProxy toReference = TcpProxy.to(reference)) {
+            broker.start();
+            ServiceProcess.Builder builder = ServiceProcess.builder("matrix-" + broker.port(), directory.resolve("data")).packaged().config("""
+                    local.server = "%s"
+                    remotes { reference.server = "%s", far-broker.server = "%s", far-reference.server = "%s" }
+                    bridges.from { remote = far-reference, filter_topic = "from/#", remote_topic = "${topic}" }
+                    bridges.to { source = reference, remote = far-broker, filter_topic = "to/#", remote_topic = "${topic}" }
+                    """.formatted(broker.address(), reference.address(), toBroker.address(), toReference.address()));
+            try (CountedTraffic from = new CountedTraffic("from", broker, reference);
+                    CountedTraffic to = new CountedTraffic("to", reference, broker)) {
+                Map<String, CountedTraffic> both = new TreeMap<>(Map.of("from", from, "to", to));
+                try (ServiceProcess service = builder.start().awaitReady()) {
+                    both.keySet().forEach(service.status()::awaitOk);
+                    from.publish(BURST);
+                    to.publish(BURST);
+                    assertAllArrive("burst", both, service);
+
+                    List.of(toBroker, toReference).forEach(TcpProxy::refuse);
+                    from.publish(DURING_OUTAGE);
+                    to.publish(DURING_OUTAGE);
+                    List.of(toBroker, toReference).forEach(TcpProxy::accept);
+                    assertAllArrive("outage", both, service);
+
+                    to.publish(AROUND_KILL);
+                    from.publish(AROUND_KILL);
+                    service.kill();
+                }
+                from.publish(AROUND_KILL);
+                to.publish(AROUND_KILL);
+                try (ServiceProcess service = builder.start().awaitReady()) {
+                    assertAllArrive("kill -9", both, service);
+                }
+            }
+        }
+    }
+
+    private static void assertAllArrive(String phase, Map<String, CountedTraffic> bridges, ServiceProcess service) {
+        bridges.forEach((bridge, traffic) -> await().atMost(Duration.ofSeconds(90)).untilAsserted(() ->
+                assertThat(traffic.missing()).as("missing after %s at bridge %s, %s", phase, bridge, service.status().bridge(bridge)).isZero()));
+    }
+}
