@@ -35,6 +35,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private static final Logger log = LoggerFactory.getLogger(BridgeManager.class);
 
     private final BridgeContext context;
+private final OrphanDrains drains;
 
     BridgeManager(ConfigurationService configurations, BridgeContext context, Times times) {
         super(
@@ -46,6 +47,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                 context.network(),
                 times);
         this.context = context;
+drains = new OrphanDrains(context);
         // Before anything starts, so that nobody finds the service without the bridges it is going to have.
         addMissing(followed());
         configurations.addListener(this);
@@ -59,7 +61,8 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     @Override
     protected void follow(Configuration before, Configuration now) {
-        ConfigurationDiff diff = ConfigurationDiff.between(before, now);
+        drains.stop();
+ConfigurationDiff diff = ConfigurationDiff.between(before, now);
         List<ManagedBridge> removed =
                 named(diff.bridges(ConfigurationDiff.Kind.REMOVED)).toList();
         all().values().removeAll(removed);
@@ -73,7 +76,15 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         addMissing(now);
     }
 
-    private Stream<ManagedBridge> named(Collection<String> names) {
+    @Override
+protected List<String> drainUnusedSessions(List<BrokerSettings> brokers) {
+List<OrphanQueue> removed = brokers.isEmpty() ? List.of() : orphans().stream().filter(orphan -> all().values().stream().noneMatch(bridge -> bridge.isOrWas(orphan.bridge()))).toList();
+return drains.update(removed, brokers); }
+
+@Override
+protected void stopDraining() { drains.stop(); }
+
+private Stream<ManagedBridge> named(Collection<String> names) {
         return names.stream().flatMap(name -> Stream.ofNullable(all().get(name)));
     }
 
@@ -166,6 +177,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         List<OrphanQueue> found = orphans(bridge);
         forOrphans(found, directory -> {
             context.engine().bridgeLogs().delete(directory);
+if (!all().containsKey(bridge)) { new StoredSelections(context.engine().catalog()).delete(bridge); }
             log.warn("{}: orphaned queue in {} purged by an operator", bridge, directory);
         });
         return found;
@@ -184,7 +196,8 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     /** While no bridge can take them up again. */
     private void forOrphans(List<OrphanQueue> orphans, Consumer<LogId> action) {
         change(() -> {
-            List<LogId> inUse = inUse();
+            drains.stop();
+List<LogId> inUse = inUse();
             orphans.stream()
                     .map(OrphanQueue::directory)
                     .filter(directory -> !inUse.contains(directory) && !isEnding(directory))

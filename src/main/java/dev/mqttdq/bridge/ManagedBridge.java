@@ -54,7 +54,9 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         return Objects.requireNonNull(configuration.bridges().get(name));
     }
 
-    private LogId ownDirectory() {
+    boolean isOrWas(String bridge) { return bridge.equals(name) || bridge.equals(settings().renamedFrom()); }
+
+private LogId ownDirectory() {
         return context.engine().bridgeLogs().root(settings());
     }
 
@@ -160,6 +162,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
     protected CompletableFuture<Partitions> open() {
         context.engine().bridgeLogs().register(directory, name);
         takeOver(settings().renamedFrom());
+new StoredSelections(context.engine().catalog()).save(name, subscription().wanted());
         return Partitions.open(settings(), directory, context, counters.queue());
     }
 

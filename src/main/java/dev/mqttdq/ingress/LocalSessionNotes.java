@@ -66,20 +66,21 @@ public final class LocalSessionNotes {
         }
     }
 
-    private String assign(String clientId, String bridge) {
+    private void assign(String clientId, String bridge) {
         List<String> lines = new ArrayList<>(lines(clientId));
         lines.set(BRIDGE, bridge);
         put(clientId, lines);
-        return clientId;
     }
 
     /**
-     * The client id of the session that a bridge has at this server, whatever it is called after; where it has none, that under its
-     * former name, which is its own from now on.
+     * The client id of the session that a bridge has at this server, whatever it is called after. Sessions under its
+     * former name become its own.
      */
     synchronized Optional<String> claim(String bridge, @Nullable String formerly, String server) {
-        Optional<String> own = of(bridge, server);
-        return formerly == null ? own : own.or(() -> of(formerly, server).map(clientId -> assign(clientId, bridge)));
+        if (formerly != null) {
+// If the bridge has a session of its own too, a SessionHandover drains one of them.
+clientIds(formerly, server).forEach(clientId -> assign(clientId, bridge)); }
+return of(bridge, server);
     }
 
     private Optional<String> of(String bridge, String server) {

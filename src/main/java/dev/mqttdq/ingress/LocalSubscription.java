@@ -75,7 +75,12 @@ public record LocalSubscription(
                 bridge, source, wanted, clientId, siteGroup(instance.shareGroup(), source, wanted), target);
     }
 
-    /** After a rename, only the start of the ID can be compared. Otherwise a shortened prefix is recognized too. */
+    /** The client ID of the session that a bridge, configured or not, has at a broker. */
+public static Optional<String> storedClientId(String bridge, BrokerSettings source, LocalSessionNotes sessions) {
+sessions.claimLegacy(bridge, List.of(prefix(source) + bridge), source.server());
+return sessions.claim(bridge, null, source.server()); }
+
+/** After a rename, only the start of the ID can be compared. Otherwise a shortened prefix is recognized too. */
     private static boolean hasCurrentPrefix(String clientId, String bridge, BrokerSettings source) {
         String suffix = prefix(source).substring(source.clientidPrefix().length()) + bridge;
         return clientId.startsWith(prefix(source) + bridge)

@@ -40,9 +40,7 @@ public final class SessionEnds {
      * @param present how brokers are reached now
      */
     public void endAllBut(Collection<String> needed, Collection<BrokerSettings> present) {
-        present.stream()
-                .filter(broker -> broker.address() != null)
-                .forEach(broker -> brokers.put(broker.server(), broker));
+        remember(present);
         needed.forEach(this::giveUp);
         brokers.forEach((server, broker) -> {
             for (String clientId : sessions.others(needed, server)) {
@@ -51,7 +49,12 @@ public final class SessionEnds {
         });
     }
 
-    private void giveUp(String clientId) {
+    /** These brokers and all that were configured earlier. */
+public Collection<BrokerSettings> remember(Collection<BrokerSettings> present) {
+present.stream().filter(broker -> broker.address() != null).forEach(broker -> brokers.put(broker.server(), broker));
+return List.copyOf(brokers.values()); }
+
+private void giveUp(String clientId) {
         SupervisedSession end = underWay.remove(clientId);
         if (end != null) {
             end.stop();

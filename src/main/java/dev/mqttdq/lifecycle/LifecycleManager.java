@@ -118,7 +118,13 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         return true;
     }
 
-    /** Whether there is something to do before anybody asks for it. */
+    /** Saves messages from unused sessions at these brokers, and returns the client IDs that must not be ended yet. */
+protected List<String> drainUnusedSessions(List<BrokerSettings> brokers) { return List.of(); }
+
+/** Stops the work of {@link #drainUnusedSessions} at shutdown. */
+protected void stopDraining() {}
+
+/** Whether there is something to do before anybody asks for it. */
     @SuppressWarnings("ReferenceEquality") // each configuration is another, equal or not
     protected boolean hasWork() {
         return !all.isEmpty()
@@ -257,7 +263,12 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
         boolean tidied = tidy();
         if (configurations.isComplete()) {
-            ends.endAllBut(clientIds(), followed.brokers());
+            List<String> needed = new ArrayList<>(clientIds());
+List<BrokerSettings> withUnused = ends.remember(followed.brokers()).stream().filter(broker -> !sessions.others(needed, broker.server()).isEmpty()).toList();
+List<String> unfinished = drainUnusedSessions(withUnused);
+tidied &= unfinished.isEmpty();
+needed.addAll(unfinished);
+ends.endAllBut(needed, followed.brokers());
         }
         end(all.values().stream().filter(Managed::mustStop).toList());
         List<M> unsettled =
@@ -394,6 +405,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             running = false;
             rest(() -> {
                 ends.stop();
+stopDraining();
                 end(all.values());
             });
             loop.close();

@@ -184,8 +184,10 @@ public final class BridgeDirectories implements BridgeLogs {
             return files.filter(Files::isRegularFile)
                     .mapToLong(path -> path.toFile().length())
                     .sum();
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot read " + directory, e);
+        } catch (IOException | UncheckedIOException e) {
+// Files come and go while a broker session drains into the orphan.
+log.debug("Cannot measure {}", directory, e);
+return 0;
         }
     }
 }
