@@ -40,7 +40,7 @@ public final class VersionedFile {
             return Optional.of(path + " is mounted from a ConfigMap or Secret: change it there");
         }
         if ((Files.exists(path) && !Files.isWritable(path)) || !Files.isWritable(directory(path))) {
-            return Optional.of(path + " is not writable for this service: change it where it comes from");
+            return Optional.of(path + " is not writable for this service: edit the file at its source");
         }
         return Optional.empty();
     }

@@ -102,7 +102,7 @@ public record Block(
     private int start(long offset) {
         int index = Math.toIntExact(offset - firstOffset);
         if (index >= starts.length) {
-            throw corrupt("record " + offset + " lies behind one whose length is wrong");
+            throw corrupt("record " + offset + " follows a record with a corrupt length");
         }
         return starts[index];
     }
@@ -141,7 +141,7 @@ public record Block(
             try {
                 found.putIfAbsent(offset, record(offset));
             } catch (StorageException e) {
-                LOG.debug("left out of the salvage: {}", e.getMessage());
+                LOG.debug("Skipping a corrupt record: {}", e.getMessage());
                 newer = e.kind() == StorageException.Kind.NEWER ? e : newer;
             }
         }
@@ -185,7 +185,7 @@ public record Block(
     public static Block read(ByteBuffer source) {
         Block header = readHeader(source);
         if (header == null || source.remaining() < header.length) {
-            throw corrupt("no whole block stands where one should");
+            throw corrupt("the block is truncated or its header is corrupt");
         }
         byte[] records = new byte[header.length];
         source.get(records);

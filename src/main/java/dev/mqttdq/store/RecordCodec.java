@@ -159,7 +159,7 @@ final class RecordCodec {
                     offset, new BridgeMessage(topic, payload, qos, retain, arrivedAtMillis, properties), key);
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             throw new StorageException(
-                    StorageException.Kind.CORRUPT, "a record of " + length + " bytes is no message", e);
+                    StorageException.Kind.CORRUPT, "a record of " + length + " bytes cannot be decoded", e);
         }
     }
 

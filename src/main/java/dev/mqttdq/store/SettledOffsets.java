@@ -114,7 +114,7 @@ public final class SettledOffsets {
         try {
             byte version = source.get();
             if (version != VERSION) {
-                throw StorageException.newer("what has ended, of layout " + version + ",", VERSION);
+                throw StorageException.newer("a checkpoint of format " + version, VERSION);
             }
             SettledOffsets settled = new SettledOffsets(source.getLong());
             for (int left = source.getInt(); left > 0; left--) {
@@ -122,7 +122,7 @@ public final class SettledOffsets {
             }
             return settled;
         } catch (BufferUnderflowException e) {
-            throw new StorageException(StorageException.Kind.CORRUPT, encoded.length + " bytes are too few", e);
+            throw new StorageException(StorageException.Kind.CORRUPT, "the checkpoint is truncated at " + encoded.length + " bytes", e);
         }
     }
 }

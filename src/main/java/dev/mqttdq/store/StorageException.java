@@ -48,7 +48,7 @@ public class StorageException extends RuntimeException {
     public static StorageException newer(String what, int known) {
         return new StorageException(
                 Kind.NEWER,
-                what + " was written by a newer version of mqtt-dq, and this one knows layout " + known
-                        + " only: run the newer version again; nothing was changed");
+                what + " was written by a newer version of mqtt-dq; this version supports up to format " + known
+                        + ". Run the newer version; nothing was changed");
     }
 }

@@ -117,7 +117,7 @@ public final class StoredMessages {
         try {
             return PartitionQueues.await(asked.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS));
         } catch (CompletionException e) {
-            throw new StorageException(StorageException.Kind.IO, "the disk does not answer", e);
+            throw new StorageException(StorageException.Kind.IO, "timeout while waiting for the disk", e);
         }
     }
 }

@@ -205,7 +205,7 @@ class BridgeManagerTest {
         awaitRunning("z");
         await().atMost(PATIENCE).until(() -> problem("a").isPresent());
         assertThat(problem("a"))
-                .hasValueSatisfying(problem -> assertThat(problem).contains("is left as it is"));
+                .hasValueSatisfying(problem -> assertThat(problem).contains("was not purged"));
         assertThat(letters).hasContent("to my aunt");
     }
 

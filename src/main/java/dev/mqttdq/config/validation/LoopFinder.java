@@ -71,7 +71,7 @@ final class LoopFinder {
     private static boolean areOne(BrokerSettings broker, BrokerSettings other) {
         ServerAddress address = broker.address();
         ServerAddress otherAddress = other.address();
-        return broker.name().equals(other.name())
+        return broker.key().equals(other.key())
                 || address != null && otherAddress != null && address.isSamePlaceAs(otherAddress);
     }
 

@@ -93,8 +93,8 @@ public final class DirectoryMarker {
         content().stream().filter(own.negate()).findFirst().ifPresent(foreign -> {
             throw new StorageException(
                     Kind.LOCKED,
-                    directory + " cannot be that of " + owner + ": it holds '" + foreign.getFileName()
-                            + "', which is not of this service; take that away, or choose another directory");
+                    directory + " cannot be used for " + owner + ": it contains '" + foreign.getFileName()
+                            + "', which mqtt-dq did not create; remove it or choose another directory");
         });
         write();
     }
@@ -119,7 +119,7 @@ public final class DirectoryMarker {
     void requireNobodyElse() {
         String present = storedOwner();
         if (present != null && !present.equals(owner)) {
-            throw new StorageException(Kind.LOCKED, directory + " is that of " + present + ", not of " + owner);
+            throw new StorageException(Kind.LOCKED, directory + " belongs to " + present + ", not to " + owner + "; choose another directory");
         }
     }
 
@@ -130,7 +130,7 @@ public final class DirectoryMarker {
     void remove() {
         List<Path> left = content();
         if (!left.isEmpty()) {
-            LOG.warn("{} is not deleted: it holds what is not of this service: {}", directory, left);
+            LOG.warn("Keeping directory {}, which contains files that mqtt-dq did not create: {}", directory, left);
             return;
         }
         PartitionDirectory.delete(directory.resolve(FRESH));

@@ -95,14 +95,14 @@ final class DiskErrors {
         }
         String user = System.getProperty("user.name");
         return "user '" + user + "' has no access to " + nearest + ", which belongs to '" + owner(nearest)
-                + "': give it to '" + user + "' (chown -R), or run the service as its owner";
+                + "': change the owner to '" + user + "' (chown -R), or run the service as its owner";
     }
 
     private static String owner(Path file) {
         try {
             return Files.getOwner(file).getName();
         } catch (IOException | UnsupportedOperationException e) {
-            return "somebody else";
+            return "another user";
         }
     }
 }

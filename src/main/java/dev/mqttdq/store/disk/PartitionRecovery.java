@@ -66,7 +66,7 @@ final class PartitionRecovery {
         } catch (StorageException e) {
             requireCorrupt(e);
             state = SettledStore.State.unknown();
-            report(e.getMessage() + "; messages that ended may be sent again", store.file());
+            report(e.getMessage() + "; settled messages may be redelivered", store.file());
         }
         settled = state.settled();
         settledKnown = state.last();
@@ -233,7 +233,7 @@ final class PartitionRecovery {
         if (saved == null) {
             PartitionDirectory.delete(file);
         } else {
-            LOG.warn("the last write to {} was cut short", file);
+            LOG.warn("Recovered {} after an incomplete write", file);
             saved.moveTo(file);
             directory.sync();
         }
@@ -265,7 +265,7 @@ final class PartitionRecovery {
     private void passOver(long from, long to) {
         long passed = settled.add(from, to);
         if (passed > 0) {
-            LOG.info("{} messages of {} ended without a record of it", passed, directory.path());
+            LOG.info("{} messages of {} have no file and no checkpoint; treating them as settled", passed, directory.path());
         }
     }
 

@@ -166,7 +166,7 @@ final class QueueLayout {
             }
             write(partitions, generation);
         } catch (IOException e) {
-            throw DiskErrors.of("cannot lay out", directory, e);
+            throw DiskErrors.of("cannot create partitions in", directory, e);
         }
     }
 
@@ -225,7 +225,7 @@ final class QueueLayout {
             }
             throw new StorageException(
                     StorageException.Kind.LOCKED,
-                    directory + " is left as it is: it has no mark that says that it holds the queue of this bridge");
+                    directory + " was not purged: it has no marker file of this bridge; check queue.base_dir");
         }
         try {
             children(ALL).stream().filter(DiskLogStore::isPartition).forEach(DiskLogStore::deletePartition);

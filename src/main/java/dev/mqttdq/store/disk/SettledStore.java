@@ -120,7 +120,7 @@ final class SettledStore {
     /** The last write was cut short, or the file is damaged. */
     private State incomplete(@Nullable State before) {
         if (before == null) {
-            throw new StorageException(Kind.CORRUPT, file + " is not what was written");
+            throw new StorageException(Kind.CORRUPT, file + " is corrupt");
         }
         return new State(before.settled(), before.endOffset(), false);
     }
