@@ -548,7 +548,7 @@
                 <configuration>
                   <groups>system</groups>
                   <excludedGroups>none()</excludedGroups>
-                  <forkCount>2</forkCount>
+                  <forkCount>1</forkCount>
                 </configuration>
               </execution>
             </executions>

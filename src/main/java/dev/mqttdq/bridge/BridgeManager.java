@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.reload.ConfigurationDiff;
@@ -35,7 +36,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private static final Logger log = LoggerFactory.getLogger(BridgeManager.class);
 
     private final BridgeContext context;
-private final OrphanDrains drains;
+    private final OrphanDrains drains;
 
     BridgeManager(ConfigurationService configurations, BridgeContext context, Times times) {
         super(
@@ -47,7 +48,7 @@ private final OrphanDrains drains;
                 context.network(),
                 times);
         this.context = context;
-drains = new OrphanDrains(context);
+        drains = new OrphanDrains(context);
         // Before anything starts, so that nobody finds the service without the bridges it is going to have.
         addMissing(followed());
         configurations.addListener(this);
@@ -62,7 +63,7 @@ drains = new OrphanDrains(context);
     @Override
     protected void follow(Configuration before, Configuration now) {
         drains.stop();
-ConfigurationDiff diff = ConfigurationDiff.between(before, now);
+        ConfigurationDiff diff = ConfigurationDiff.between(before, now);
         List<ManagedBridge> removed =
                 named(diff.bridges(ConfigurationDiff.Kind.REMOVED)).toList();
         all().values().removeAll(removed);
@@ -77,14 +78,21 @@ ConfigurationDiff diff = ConfigurationDiff.between(before, now);
     }
 
     @Override
-protected List<String> drainUnusedSessions(List<BrokerSettings> brokers) {
-List<OrphanQueue> removed = brokers.isEmpty() ? List.of() : orphans().stream().filter(orphan -> all().values().stream().noneMatch(bridge -> bridge.isOrWas(orphan.bridge()))).toList();
-return drains.update(removed, brokers); }
+    protected List<String> drainUnusedSessions(List<BrokerSettings> brokers) {
+        List<OrphanQueue> removed = brokers.isEmpty()
+                ? List.of()
+                : orphans().stream()
+                        .filter(orphan -> all().values().stream().noneMatch(bridge -> bridge.isOrWas(orphan.bridge())))
+                        .toList();
+        return drains.update(removed, brokers);
+    }
 
-@Override
-protected void stopDraining() { drains.stop(); }
+    @Override
+    protected void stopDraining() {
+        drains.stop();
+    }
 
-private Stream<ManagedBridge> named(Collection<String> names) {
+    private Stream<ManagedBridge> named(Collection<String> names) {
         return names.stream().flatMap(name -> Stream.ofNullable(all().get(name)));
     }
 
@@ -177,7 +185,9 @@ private Stream<ManagedBridge> named(Collection<String> names) {
         List<OrphanQueue> found = orphans(bridge);
         forOrphans(found, directory -> {
             context.engine().bridgeLogs().delete(directory);
-if (!all().containsKey(bridge)) { new StoredSelections(context.engine().catalog()).delete(bridge); }
+            if (!all().containsKey(bridge)) {
+                new StoredSelections(context.engine().catalog()).delete(bridge);
+            }
             log.warn("{}: orphaned queue in {} purged by an operator", bridge, directory);
         });
         return found;
@@ -197,7 +207,7 @@ if (!all().containsKey(bridge)) { new StoredSelections(context.engine().catalog(
     private void forOrphans(List<OrphanQueue> orphans, Consumer<LogId> action) {
         change(() -> {
             drains.stop();
-List<LogId> inUse = inUse();
+            List<LogId> inUse = inUse();
             orphans.stream()
                     .map(OrphanQueue::directory)
                     .filter(directory -> !inUse.contains(directory) && !isEnding(directory))

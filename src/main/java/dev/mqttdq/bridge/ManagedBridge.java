@@ -54,9 +54,11 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         return Objects.requireNonNull(configuration.bridges().get(name));
     }
 
-    boolean isOrWas(String bridge) { return bridge.equals(name) || bridge.equals(settings().renamedFrom()); }
+    boolean isOrWas(String bridge) {
+        return bridge.equals(name) || bridge.equals(settings().renamedFrom());
+    }
 
-private LogId ownDirectory() {
+    private LogId ownDirectory() {
         return context.engine().bridgeLogs().root(settings());
     }
 
@@ -162,7 +164,8 @@ private LogId ownDirectory() {
     protected CompletableFuture<Partitions> open() {
         context.engine().bridgeLogs().register(directory, name);
         takeOver(settings().renamedFrom());
-new StoredSelections(context.engine().catalog()).save(name, subscription().wanted());
+        new StoredSelections(context.engine().catalog())
+                .save(name, subscription().wanted());
         return Partitions.open(settings(), directory, context, counters.queue());
     }
 

@@ -1,6 +1,34 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.ingress.EnqueueCounter;
+import dev.mqttdq.ingress.IngressAdapter;
+import dev.mqttdq.ingress.IngressState.Presence;
+import dev.mqttdq.ingress.LocalSubscription;
+import dev.mqttdq.ingress.PartitionChannel;
+import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.ParallelTasks;
+import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.mqtt.ReceiveBudget;
+import dev.mqttdq.mqtt.SessionRuntime;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.OrphanQueue;
+import dev.mqttdq.store.PartitionId;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.PartitionQueues;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.QueueCounters;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
 
 /**
  * Moves the messages that a source broker still holds for a removed bridge into its orphaned queue, and then ends the session. The
@@ -18,7 +46,6 @@ final class OrphanDrains {
     private final StoredSelections selections;
     private final Map<String, Drain> running = new HashMap<>();
     private final RepeatedWarning failures;
-    
 
     OrphanDrains(BridgeContext context) {
         this.context = context;
@@ -26,9 +53,8 @@ final class OrphanDrains {
         failures = new RepeatedWarning(context.nanoTime());
     }
 
-
     /** Starts and finishes drains; returns the client IDs of the unfinished ones. */
-List<String> update(List<OrphanQueue> orphans, Collection<BrokerSettings> brokers) {
+    List<String> update(List<OrphanQueue> orphans, Collection<BrokerSettings> brokers) {
         for (String bridge : List.copyOf(running.keySet())) {
             if (Objects.requireNonNull(running.get(bridge)).ingress.state().presence() == Presence.LEFT) {
                 running.remove(bridge).stop();
@@ -37,21 +63,29 @@ List<String> update(List<OrphanQueue> orphans, Collection<BrokerSettings> broker
         List<String> pending = new ArrayList<>();
         for (OrphanQueue orphan : orphans) {
             for (BrokerSettings broker : brokers) {
-                LocalSubscription.storedClientId(orphan.bridge(), broker, context.sessions()).ifPresent(clientId -> {
-                    pending.add(clientId);
-                    start(orphan, broker, clientId);
-                });
+                LocalSubscription.storedClientId(orphan.bridge(), broker, context.sessions())
+                        .ifPresent(clientId -> {
+                            pending.add(clientId);
+                            start(orphan, broker, clientId);
+                        });
             }
         }
         running.values().forEach(drain -> pending.add(drain.clientId));
-return pending;
+        return pending;
     }
 
     private void start(OrphanQueue orphan, BrokerSettings broker, String clientId) {
         try {
-            running.computeIfAbsent(orphan.bridge(), bridge -> new Drain(orphan.directory(), new LocalSubscription(bridge, broker, selections.load(bridge), clientId, null)));
+            running.computeIfAbsent(
+                    orphan.bridge(),
+                    bridge -> new Drain(
+                            orphan.directory(),
+                            new LocalSubscription(bridge, broker, selections.load(bridge), clientId, null)));
         } catch (RuntimeException e) {
-            failures.warn(suppressed -> log.warn("Removed bridge {}: cannot store the messages in its broker session: {}; retrying", orphan.bridge(), e.getMessage()));
+            failures.warn(suppressed -> log.warn(
+                    "Removed bridge {}: cannot store the messages in its broker session: {}; retrying",
+                    orphan.bridge(),
+                    e.getMessage()));
         }
     }
 
@@ -65,17 +99,23 @@ return pending;
 
         private final List<PartitionQueue> partitions = new ArrayList<>();
         private final String clientId;
-private final EventLoop loop;
+        private final EventLoop loop;
         private final IngressAdapter ingress;
         private final IntegrationFlowRegistration flow;
 
         Drain(LogId root, LocalSubscription session) {
             clientId = session.clientId();
-String name = session.bridge();
+            String name = session.bridge();
             QueueCounters counters = new QueueCounters();
             try {
-                for (LogId partition : context.engine().bridgeLogs().layout(root).current()) {
-                    partitions.add(PartitionQueues.await(context.partitions().begin(partition, new PartitionId(name, partitions.size()), PartitionSettings.UNLIMITED, counters)));
+                for (LogId partition :
+                        context.engine().bridgeLogs().layout(root).current()) {
+                    partitions.add(PartitionQueues.await(context.partitions()
+                            .begin(
+                                    partition,
+                                    new PartitionId(name, partitions.size()),
+                                    PartitionSettings.UNLIMITED,
+                                    counters)));
                 }
             } catch (RuntimeException e) {
                 partitions.forEach(PartitionQueue::close);

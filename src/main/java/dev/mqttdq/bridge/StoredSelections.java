@@ -1,5 +1,16 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.ingress.Selection;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.VersionedProperties;
+import java.util.Properties;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** Remembers which messages each bridge accepts, for {@link OrphanDrains}: a removed bridge has no settings left. */
 final class StoredSelections {
 
@@ -37,7 +48,11 @@ final class StoredSelections {
     /** Accepts everything if an earlier release last ran the bridge. */
     Selection load(String bridge) {
         Properties stored = read(bridge);
-        return new Selection(split(stored.getProperty("filter", "#")), split(stored.getProperty("excluded", "")), Integer.parseInt(stored.getProperty("max_hops", "0")), stored.getProperty("site"));
+        return new Selection(
+                split(stored.getProperty("filter", "#")),
+                split(stored.getProperty("excluded", "")),
+                Integer.parseInt(stored.getProperty("max_hops", "0")),
+                stored.getProperty("site"));
     }
 
     void delete(String bridge) {

@@ -78,9 +78,10 @@ public final class LocalSessionNotes {
      */
     synchronized Optional<String> claim(String bridge, @Nullable String formerly, String server) {
         if (formerly != null) {
-// If the bridge has a session of its own too, a SessionHandover drains one of them.
-clientIds(formerly, server).forEach(clientId -> assign(clientId, bridge)); }
-return of(bridge, server);
+            // If the bridge has a session of its own too, a SessionHandover drains one of them.
+            clientIds(formerly, server).forEach(clientId -> assign(clientId, bridge));
+        }
+        return of(bridge, server);
     }
 
     private Optional<String> of(String bridge, String server) {

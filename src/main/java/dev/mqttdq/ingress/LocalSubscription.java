@@ -8,6 +8,7 @@ import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.SessionSettings;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -76,11 +77,12 @@ public record LocalSubscription(
     }
 
     /** The client ID of the session that a bridge, configured or not, has at a broker. */
-public static Optional<String> storedClientId(String bridge, BrokerSettings source, LocalSessionNotes sessions) {
-sessions.claimLegacy(bridge, List.of(prefix(source) + bridge), source.server());
-return sessions.claim(bridge, null, source.server()); }
+    public static Optional<String> storedClientId(String bridge, BrokerSettings source, LocalSessionNotes sessions) {
+        sessions.claimLegacy(bridge, List.of(prefix(source) + bridge), source.server());
+        return sessions.claim(bridge, null, source.server());
+    }
 
-/** After a rename, only the start of the ID can be compared. Otherwise a shortened prefix is recognized too. */
+    /** After a rename, only the start of the ID can be compared. Otherwise a shortened prefix is recognized too. */
     private static boolean hasCurrentPrefix(String clientId, String bridge, BrokerSettings source) {
         String suffix = prefix(source).substring(source.clientidPrefix().length()) + bridge;
         return clientId.startsWith(prefix(source) + bridge)

@@ -15,6 +15,7 @@ import dev.mqttdq.mqtt.SupervisedSession;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -50,11 +51,14 @@ public final class SessionEnds {
     }
 
     /** These brokers and all that were configured earlier. */
-public Collection<BrokerSettings> remember(Collection<BrokerSettings> present) {
-present.stream().filter(broker -> broker.address() != null).forEach(broker -> brokers.put(broker.server(), broker));
-return List.copyOf(brokers.values()); }
+    public Collection<BrokerSettings> remember(Collection<BrokerSettings> present) {
+        present.stream()
+                .filter(broker -> broker.address() != null)
+                .forEach(broker -> brokers.put(broker.server(), broker));
+        return List.copyOf(brokers.values());
+    }
 
-private void giveUp(String clientId) {
+    private void giveUp(String clientId) {
         SupervisedSession end = underWay.remove(clientId);
         if (end != null) {
             end.stop();

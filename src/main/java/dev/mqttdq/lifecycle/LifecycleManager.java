@@ -1,5 +1,6 @@
 package dev.mqttdq.lifecycle;
 
+import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
@@ -119,12 +120,14 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     }
 
     /** Saves messages from unused sessions at these brokers, and returns the client IDs that must not be ended yet. */
-protected List<String> drainUnusedSessions(List<BrokerSettings> brokers) { return List.of(); }
+    protected List<String> drainUnusedSessions(List<BrokerSettings> brokers) {
+        return List.of();
+    }
 
-/** Stops the work of {@link #drainUnusedSessions} at shutdown. */
-protected void stopDraining() {}
+    /** Stops the work of {@link #drainUnusedSessions} at shutdown. */
+    protected void stopDraining() {}
 
-/** Whether there is something to do before anybody asks for it. */
+    /** Whether there is something to do before anybody asks for it. */
     @SuppressWarnings("ReferenceEquality") // each configuration is another, equal or not
     protected boolean hasWork() {
         return !all.isEmpty()
@@ -264,11 +267,13 @@ protected void stopDraining() {}
         boolean tidied = tidy();
         if (configurations.isComplete()) {
             List<String> needed = new ArrayList<>(clientIds());
-List<BrokerSettings> withUnused = ends.remember(followed.brokers()).stream().filter(broker -> !sessions.others(needed, broker.server()).isEmpty()).toList();
-List<String> unfinished = drainUnusedSessions(withUnused);
-tidied &= unfinished.isEmpty();
-needed.addAll(unfinished);
-ends.endAllBut(needed, followed.brokers());
+            List<BrokerSettings> withUnused = ends.remember(followed.brokers()).stream()
+                    .filter(broker -> !sessions.others(needed, broker.server()).isEmpty())
+                    .toList();
+            List<String> unfinished = drainUnusedSessions(withUnused);
+            tidied &= unfinished.isEmpty();
+            needed.addAll(unfinished);
+            ends.endAllBut(needed, followed.brokers());
         }
         end(all.values().stream().filter(Managed::mustStop).toList());
         List<M> unsettled =
@@ -405,7 +410,7 @@ ends.endAllBut(needed, followed.brokers());
             running = false;
             rest(() -> {
                 ends.stop();
-stopDraining();
+                stopDraining();
                 end(all.values());
             });
             loop.close();

@@ -338,8 +338,7 @@ final class LogPartitionQueue implements PartitionQueue {
         context.counters().settled(Settlement.dropped(DropReason.TOO_LARGE), 1);
         StorageException refused = new StorageException(
                 Kind.TOO_LARGE,
-                "a message of " + bytes + " bytes exceeds the limit of " + largestRecordBytes
-                        + " bytes; raise -Xmx");
+                "a message of " + bytes + " bytes exceeds the limit of " + largestRecordBytes + " bytes; raise -Xmx");
         tell(() -> message.listener().failed(refused));
     }
 

@@ -122,7 +122,8 @@ public final class SettledOffsets {
             }
             return settled;
         } catch (BufferUnderflowException e) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "the checkpoint is truncated at " + encoded.length + " bytes", e);
+            throw new StorageException(
+                    StorageException.Kind.CORRUPT, "the checkpoint is truncated at " + encoded.length + " bytes", e);
         }
     }
 }

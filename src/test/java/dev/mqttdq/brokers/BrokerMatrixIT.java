@@ -1,25 +1,26 @@
 package dev.mqttdq.brokers;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.time.Duration;
 import static org.awaitility.Awaitility.await;
-import java.util.List;
-import java.util.TreeMap;
-import dev.mqttdq.testkit.TcpProxy;
-import dev.mqttdq.testkit.Mosquitto;
+
 import dev.mqttdq.testkit.EmbeddedBroker;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
-import java.util.Map;
+import dev.mqttdq.testkit.TcpProxy;
 import dev.mqttdq.testkit.TestBroker;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
-import org.junit.jupiter.api.Named;
 import java.util.stream.Stream;
-import dev.mqttdq.testkit.RequiresPrograms;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each broker with its default limits, as source and as remote; {@code docs/install/broker-compatibility.md} has the results. */
 @Tag("system")
@@ -49,12 +50,16 @@ class BrokerMatrixIT {
                 TcpProxy toBroker = TcpProxy.to(broker);
                 TcpProxy toReference = TcpProxy.to(reference)) {
             broker.start();
-            ServiceProcess.Builder builder = ServiceProcess.builder("matrix-" + broker.port(), directory.resolve("data")).packaged().config("""
+            ServiceProcess.Builder builder = ServiceProcess.builder(
+                            "matrix-" + broker.port(), directory.resolve("data"))
+                    .packaged()
+                    .config("""
                     local.server = "%s"
                     remotes { reference.server = "%s", far-broker.server = "%s", far-reference.server = "%s" }
                     bridges.from { remote = far-reference, filter_topic = "from/#", remote_topic = "${topic}" }
                     bridges.to { source = reference, remote = far-broker, filter_topic = "to/#", remote_topic = "${topic}" }
-                    """.formatted(broker.address(), reference.address(), toBroker.address(), toReference.address()));
+                    """.formatted(
+                                    broker.address(), reference.address(), toBroker.address(), toReference.address()));
             try (CountedTraffic from = new CountedTraffic("from", broker, reference);
                     CountedTraffic to = new CountedTraffic("to", reference, broker)) {
                 Map<String, CountedTraffic> both = new TreeMap<>(Map.of("from", from, "to", to));
@@ -84,7 +89,11 @@ class BrokerMatrixIT {
     }
 
     private static void assertAllArrive(String phase, Map<String, CountedTraffic> bridges, ServiceProcess service) {
-        bridges.forEach((bridge, traffic) -> await().atMost(Duration.ofSeconds(90)).untilAsserted(() ->
-                assertThat(traffic.missing()).as("missing after %s at bridge %s, %s", phase, bridge, service.status().bridge(bridge)).isZero()));
+        bridges.forEach((bridge, traffic) -> await().atMost(Duration.ofSeconds(90))
+                .untilAsserted(() -> assertThat(traffic.missing())
+                        .as(
+                                "missing after %s at bridge %s, %s",
+                                phase, bridge, service.status().bridge(bridge))
+                        .isZero()));
     }
 }

@@ -1,18 +1,19 @@
 package dev.mqttdq.brokers;
 
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import java.nio.file.Files;
 import static org.assertj.core.api.Assertions.assertThat;
-import java.time.Duration;
 import static org.awaitility.Awaitility.await;
-import dev.mqttdq.testkit.Programs;
-import java.util.ArrayList;
+
 import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Programs;
+import dev.mqttdq.testkit.TestBroker;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
-import dev.mqttdq.testkit.TestBroker;
 
 /** A broker with its default limits, on the loopback interface, in a directory of the test. */
 final class BrokerProcess implements TestBroker {
@@ -21,7 +22,8 @@ final class BrokerProcess implements TestBroker {
     private static final Path ENVIRONMENT = Path.of(System.getProperty("brokers.dir", "/opt/mqtt-dq-ci/brokers"));
 
     /** Unpacked by the Maven profile {@code system}. */
-    private static final Path ARTEMIS = Path.of("target/apache-artemis-2.40.0/bin/artemis").toAbsolutePath();
+    private static final Path ARTEMIS =
+            Path.of("target/apache-artemis-2.40.0/bin/artemis").toAbsolutePath();
 
     private final int port;
     private final ProcessBuilder command;
@@ -33,9 +35,13 @@ final class BrokerProcess implements TestBroker {
         List<Integer> ports = Ports.free(3);
         port = ports.get(0);
         log = directory.resolve("broker.log");
-        List<String> arguments = new ArrayList<>(List.of("sh", "-ec", script, Programs.require(program.toString()).toString()));
+        List<String> arguments = new ArrayList<>(List.of(
+                "sh", "-ec", script, Programs.require(program.toString()).toString()));
         ports.forEach(one -> arguments.add(one.toString()));
-        command = new ProcessBuilder(arguments).directory(directory.toFile()).redirectErrorStream(true).redirectOutput(log.toFile());
+        command = new ProcessBuilder(arguments)
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile());
     }
 
     static TestBroker mosquitto(Path directory) {
@@ -55,7 +61,8 @@ final class BrokerProcess implements TestBroker {
     }
 
     static TestBroker rabbitMq(Path directory) {
-        return new BrokerProcess(directory, ENVIRONMENT.resolve("lib/rabbitmq/sbin/rabbitmq-server"), """
+        return new BrokerProcess(
+                directory, ENVIRONMENT.resolve("lib/rabbitmq/sbin/rabbitmq-server"), """
                 cat > rabbitmq.conf <<END
                 listeners.tcp = none
                 mqtt.listeners.tcp.1 = 127.0.0.1:$1
@@ -89,7 +96,9 @@ final class BrokerProcess implements TestBroker {
         try {
             Process started = command.start();
             process = started;
-            await("the broker listens").atMost(Duration.ofMinutes(3)).until(() -> Ports.accepts(port) || !started.isAlive());
+            await("the broker listens")
+                    .atMost(Duration.ofMinutes(3))
+                    .until(() -> Ports.accepts(port) || !started.isAlive());
             assertThat(started.isAlive()).as(Files.readString(log)).isTrue();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

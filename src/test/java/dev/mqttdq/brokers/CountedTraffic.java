@@ -1,13 +1,13 @@
 package dev.mqttdq.brokers;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.ArrayList;
 import dev.mqttdq.testkit.TestBroker;
-import java.util.Set;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.eclipse.paho.client.mqttv3.IMqttToken;
 import org.eclipse.paho.client.mqttv3.MqttAsyncClient;
 import org.eclipse.paho.client.mqttv3.MqttConnectOptions;
@@ -34,7 +34,13 @@ final class CountedTraffic implements AutoCloseable {
         this.prefix = prefix;
         publisher = connect(source);
         for (int i = 0; i < TOPICS; i++) {
-            connect(destination).subscribe(prefix + "/" + i, 1, (topic, message) -> missing.remove(new String(message.getPayload(), StandardCharsets.UTF_8))).waitForCompletion(TIMEOUT_MILLIS);
+            connect(destination)
+                    .subscribe(
+                            prefix + "/" + i,
+                            1,
+                            (topic, message) ->
+                                    missing.remove(new String(message.getPayload(), StandardCharsets.UTF_8)))
+                    .waitForCompletion(TIMEOUT_MILLIS);
         }
     }
 
@@ -53,7 +59,8 @@ final class CountedTraffic implements AutoCloseable {
         for (int end = next + count; next < end; next++) {
             String payload = Integer.toString(next);
             missing.add(payload);
-            inFlight.add(publisher.publish(prefix + "/" + next % TOPICS, payload.getBytes(StandardCharsets.UTF_8), 1, false));
+            inFlight.add(publisher.publish(
+                    prefix + "/" + next % TOPICS, payload.getBytes(StandardCharsets.UTF_8), 1, false));
             while (inFlight.size() >= (next == end - 1 ? 1 : WINDOW)) {
                 inFlight.remove().waitForCompletion(TIMEOUT_MILLIS);
             }

@@ -1,7 +1,5 @@
 package dev.mqttdq.ingress;
 
-import java.nio.file.Files;
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.BrokerSettings;
@@ -11,6 +9,8 @@ import dev.mqttdq.ingress.LocalSubscription.Instance;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.disk.DiskCatalog;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -140,15 +140,16 @@ class LocalSessionNotesTest {
     }
 
     @Test
-void aVersion1SessionKeepsItsClientIdUnlessTheBridgeAlreadyMovedOn() throws IOException {
-String version1 = "mqtt-dq-site=broker:1883\\n2 a/#\n";
-Path file = Files.writeString(dataDir.resolve("local-sessions.properties"), version1);
-assertThat(renamed("plant", "site").clientId()).isEqualTo("mqtt-dq-site");
+    void aVersion1SessionKeepsItsClientIdUnlessTheBridgeAlreadyMovedOn() throws IOException {
+        String version1 = "mqtt-dq-site=broker:1883\\n2 a/#\n";
+        Path file = Files.writeString(dataDir.resolve("local-sessions.properties"), version1);
+        assertThat(renamed("plant", "site").clientId()).isEqualTo("mqtt-dq-site");
 
-Files.writeString(file, version1 + "mqtt-dq-site-2=broker:1883\\nsite\\n2 a/#\n");
-assertThat(renamed("site", null).clientId()).isEqualTo("mqtt-dq-site-2"); }
+        Files.writeString(file, version1 + "mqtt-dq-site-2=broker:1883\\nsite\\n2 a/#\n");
+        assertThat(renamed("site", null).clientId()).isEqualTo("mqtt-dq-site-2");
+    }
 
-@Test
+    @Test
     void aSessionThatHasEndedIsNamedAnew() {
         notes().settled(subscription("a/#", Qos.EXACTLY_ONCE));
         notes().ended("mqtt-dq-site");

@@ -1,17 +1,18 @@
 package dev.mqttdq.queues;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.List;
+
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.store.QueueFixture;
 import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.disk.DiskCatalog;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
-import dev.mqttdq.store.QueueFixture;
-import dev.mqttdq.store.disk.DiskCatalog;
+import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import java.io.IOException;
-import dev.mqttdq.message.BridgeMessage;
-import java.nio.file.Path;
 
 class SentMarkTest {
 
@@ -28,12 +29,16 @@ class SentMarkTest {
 
     @Test
     void anOffsetReusedAfterARestoreGetsAnotherId() {
-        assertThat(open().messageId(7, arrivedAt(1_000))).isEqualTo(open().messageId(7, arrivedAt(1_000))).isNotEqualTo(open().messageId(7, arrivedAt(2_000)));
+        assertThat(open().messageId(7, arrivedAt(1_000)))
+                .isEqualTo(open().messageId(7, arrivedAt(1_000)))
+                .isNotEqualTo(open().messageId(7, arrivedAt(2_000)));
     }
 
     @Test
     void aMessageDeliveredUnderVersion1KeepsItsIdAndCountsAsRedelivered() throws IOException {
-        Files.write(directory.resolve("q.sent"), ByteBuffer.allocate(88).putLong(1_000).putLong(8).array());
+        Files.write(
+                directory.resolve("q.sent"),
+                ByteBuffer.allocate(88).putLong(1_000).putLong(8).array());
         assertThat(open().isBefore(new StoredMessage(7, arrivedAt(36), null))).isTrue();
 
         open().reach(List.of(new StoredMessage(20, arrivedAt(36), null)), 2_000);

@@ -35,10 +35,12 @@ public final class EmbeddedBroker implements TestBroker {
     }
 
     /** With HiveMQ's own limits; not started yet. */
-public static EmbeddedBroker withDefaultLimits() { int port = Ports.free();
-return new EmbeddedBroker(port, config(port).replaceFirst("(?s)<mqtt>.*</mqtt>", "")); }
+    public static EmbeddedBroker withDefaultLimits() {
+        int port = Ports.free();
+        return new EmbeddedBroker(port, config(port).replaceFirst("(?s)<mqtt>.*</mqtt>", ""));
+    }
 
-@Override
+    @Override
     public int port() {
         return port;
     }

@@ -317,7 +317,9 @@ public final class ServiceProcess implements AutoCloseable {
         /** Runs the jar of one of the {@link Releases}. */
         public Builder release(String commit) {
             jar = Releases.jar(commit).toString();
-if (commit.equals("9966f4f")) { properties.remove("mqtt-dq.cluster.secret"); }
+            if (commit.equals("9966f4f")) {
+                properties.remove("mqtt-dq.cluster.secret");
+            }
             return this;
         }
 

@@ -1,29 +1,30 @@
 package dev.mqttdq.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.mqttdq.lifecycle.History;
-import java.time.Instant;
 import dev.mqttdq.store.Catalog;
-import java.util.stream.Collectors;
 import dev.mqttdq.store.VersionedProperties;
 import dev.mqttdq.store.disk.DiskCatalog;
-import java.util.HashMap;
-import java.util.Map;
 import dev.mqttdq.testkit.TestBroker;
-import org.springframework.util.FileSystemUtils;
-import java.nio.file.Files;
-import java.util.stream.Stream;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
-import java.util.Set;
-import java.nio.file.Path;
 import java.io.IOException;
-import java.util.List;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.util.FileSystemUtils;
 
 /** Opens the data that each release wrote, under another path, as a restored backup would be. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -31,13 +32,17 @@ class FixtureIT {
 
     static List<String> fixtures() throws IOException {
         try (Stream<Path> files = Files.list(ReleaseRecorder.DIRECTORY)) {
-            return files.map(file -> file.getFileName().toString()).filter(name -> name.endsWith(".zip")).sorted().toList();
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.endsWith(".zip"))
+                    .sorted()
+                    .toList();
         }
     }
 
     @ParameterizedTest
     @MethodSource("fixtures")
-    void everyStoredMessageArrivesOnceAndSessionsKeepTheirClientIds(String fixture, @TempDir Path directory) throws IOException {
+    void everyStoredMessageArrivesOnceAndSessionsKeepTheirClientIds(String fixture, @TempDir Path directory)
+            throws IOException {
         Path data = directory.resolve("restored");
         try (FileSystem zip = FileSystems.newFileSystem(ReleaseRecorder.DIRECTORY.resolve(fixture))) {
             FileSystemUtils.copyRecursively(zip.getPath("/"), data);
@@ -57,23 +62,33 @@ class FixtureIT {
             state.service.inside();
             state.startAndVerify(0);
 
-            clientIds.forEach((sessions, before) -> assertThat(clientIds(data, sessions)).isNotEmpty().isEqualTo(before));
+            clientIds.forEach((sessions, before) ->
+                    assertThat(clientIds(data, sessions)).isNotEmpty().isEqualTo(before));
         }
         try (Stream<Path> files = Files.walk(data)) {
-            assertThat(files.map(Path::toString)).noneMatch(file -> file.contains(".corrupt") || file.endsWith(".damaged"));
+            assertThat(files.map(Path::toString))
+                    .noneMatch(file -> file.contains(".corrupt") || file.endsWith(".damaged"));
         }
     }
 
     /** Without the bridge that the test renames. */
     private static Set<String> clientIds(Path data, String sessions) {
-        return VersionedProperties.read(new DiskCatalog(data), sessions, Integer.MAX_VALUE).properties().stringPropertyNames().stream().filter(id -> !id.matches("mqtt-dq-(old|renamed)")).collect(Collectors.toSet());
+        return VersionedProperties.read(new DiskCatalog(data), sessions, Integer.MAX_VALUE)
+                .properties()
+                .stringPropertyNames()
+                .stream()
+                .filter(id -> !id.matches("mqtt-dq-(old|renamed)"))
+                .collect(Collectors.toSet());
     }
 
     private static void assertHistoryOpens(Path data) {
         Catalog catalog = new DiskCatalog(data);
         for (String day : catalog.list("history")) {
             Instant evening = Instant.parse(day.replaceAll("history/|\\.csv", "") + "T23:59:00Z");
-            assertThat(new History(List::of, catalog, "history", () -> evening).of("up").waiting()).isNotEmpty();
+            assertThat(new History(List::of, catalog, "history", () -> evening)
+                            .of("up")
+                            .waiting())
+                    .isNotEmpty();
         }
     }
 }

@@ -1,15 +1,16 @@
 package dev.mqttdq.upgrade;
 
-import dev.mqttdq.testkit.Releases;
-import java.util.TreeSet;
 import static org.assertj.core.api.Assertions.assertThat;
-import java.nio.file.Files;
+
+import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.ServiceProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import java.util.Set;
-import java.io.IOException;
-import java.nio.file.Path;
 
 /** Fails when something that a release offered disappears, or changes its type or default. */
 class PublicInterfaceIT {
@@ -18,20 +19,30 @@ class PublicInterfaceIT {
     void everyRecordedEntryStillExists(@TempDir Path directory) throws IOException {
         Set<String> missing = recorded();
         missing.removeIf(entry -> entry.startsWith("cli "));
-        missing.removeAll(PublicInterface.of(Path.of(""), ServiceProcess.builder("interface", directory.resolve("data")).packaged()));
+        missing.removeAll(PublicInterface.of(
+                Path.of(""),
+                ServiceProcess.builder("interface", directory.resolve("data")).packaged()));
         Files.write(Path.of("target", "interface-changes.txt"), missing);
 
-        assertThat(missing).containsExactlyInAnyOrderElementsOf(Files.readAllLines(ReleaseRecorder.DIRECTORY.resolve("accepted-changes.txt")).stream().filter(line -> !line.isBlank() && !line.startsWith("#")).toList());
+        assertThat(missing)
+                .containsExactlyInAnyOrderElementsOf(
+                        Files.readAllLines(ReleaseRecorder.DIRECTORY.resolve("accepted-changes.txt")).stream()
+                                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                                .toList());
     }
 
     @Test
     void everyRecordedCommandKeepsItsFlags() throws IOException {
-        assertThat(recorded()).filteredOn(entry -> entry.startsWith("cli ")).isNotEmpty().allSatisfy(entry -> {
-            String[] words = entry.substring("cli ".length()).split(" ");
-            PublicInterface.Result help = PublicInterface.run(Path.of("target", "mqtt-dq.jar"), words[0], "--help");
-            assertThat(help.exitCode()).isZero();
-            assertThat(help.output()).contains(words);
-        });
+        assertThat(recorded())
+                .filteredOn(entry -> entry.startsWith("cli "))
+                .isNotEmpty()
+                .allSatisfy(entry -> {
+                    String[] words = entry.substring("cli ".length()).split(" ");
+                    PublicInterface.Result help =
+                            PublicInterface.run(Path.of("target", "mqtt-dq.jar"), words[0], "--help");
+                    assertThat(help.exitCode()).isZero();
+                    assertThat(help.output()).contains(words);
+                });
     }
 
     private static Set<String> recorded() throws IOException {

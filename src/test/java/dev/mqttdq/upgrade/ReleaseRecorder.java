@@ -1,27 +1,28 @@
 package dev.mqttdq.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.stream.Collectors;
-import java.util.regex.Matcher;
-import dev.mqttdq.testkit.Releases;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import java.util.spi.ToolProvider;
-import java.nio.file.Files;
-import java.time.Duration;
 import static org.awaitility.Awaitility.await;
-import dev.mqttdq.testkit.ServiceProcess;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import dev.mqttdq.testkit.Mosquitto;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
+import dev.mqttdq.testkit.Releases;
+import dev.mqttdq.testkit.ServiceProcess;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.parallel.ExecutionMode;
+import java.time.Duration;
 import java.util.SortedSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.spi.ToolProvider;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Writes the fixtures and the interface of a release; {@code src/test/upgrade/record} runs it. */
 @EnabledIfSystemProperty(named = "record.release", matches = ".+")
@@ -42,26 +43,41 @@ class ReleaseRecorder {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto remote = StoredState.strictRemote();
                 StoredState state = new StoredState(release, "record-" + release + stop, data, local, remote);
-                ServiceProcess old = (released ? state.service.release(release) : state.service.packaged()).start().awaitReady()) {
+                ServiceProcess old = (released ? state.service.release(release) : state.service.packaged())
+                        .start()
+                        .awaitReady()) {
             state.fill(old);
             if (!release.equals("9966f4f")) {
-                await().atMost(Duration.ofMinutes(3)).until(() -> Files.exists(data.resolve("history")) && Files.exists(data.resolve("queue-history")));
+                await().atMost(Duration.ofMinutes(3))
+                        .until(() ->
+                                Files.exists(data.resolve("history")) && Files.exists(data.resolve("queue-history")));
             }
             if (stop.equals("sigterm")) {
                 old.terminate();
             }
         }
         Path zip = DIRECTORY.resolve(release + "-" + stop + ".zip");
-        assertThat(ToolProvider.findFirst("jar").orElseThrow().run(System.out, System.err, "cMf", zip.toString(), "-C", data.toString(), ".")).isZero();
+        assertThat(ToolProvider.findFirst("jar")
+                        .orElseThrow()
+                        .run(System.out, System.err, "cMf", zip.toString(), "-C", data.toString(), "."))
+                .isZero();
     }
 
     @Test
     void publicInterface(@TempDir Path directory) throws IOException {
         assumeTrue(released, "only a release fixes an interface");
-        SortedSet<String> entries = PublicInterface.of(Releases.source(release), ServiceProcess.builder("record-" + release, directory.resolve("data")).release(release));
-        Matcher usage = Pattern.compile("\\.jar (\\w+)(.*)").matcher(PublicInterface.run(Releases.jar(release), "route").output());
+        SortedSet<String> entries = PublicInterface.of(
+                Releases.source(release),
+                ServiceProcess.builder("record-" + release, directory.resolve("data"))
+                        .release(release));
+        Matcher usage = Pattern.compile("\\.jar (\\w+)(.*)")
+                .matcher(PublicInterface.run(Releases.jar(release), "route").output());
         while (usage.find()) {
-            String flags = Pattern.compile("--[a-z-]+").matcher(usage.group(2)).results().map(flag -> " " + flag.group()).collect(Collectors.joining());
+            String flags = Pattern.compile("--[a-z-]+")
+                    .matcher(usage.group(2))
+                    .results()
+                    .map(flag -> " " + flag.group())
+                    .collect(Collectors.joining());
             entries.add("cli " + usage.group(1) + flags);
         }
         assertThat(entries).anyMatch(entry -> entry.startsWith("cli drain"));

@@ -1,33 +1,37 @@
 package dev.mqttdq.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import dev.mqttdq.testkit.ServiceProcess;
-import dev.mqttdq.testkit.TestBroker;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import dev.mqttdq.testkit.Publisher;
-import dev.mqttdq.testkit.Subscriber;
-import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
-import org.eclipse.paho.mqttv5.common.packet.UserProperty;
 
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.TestBroker;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Setups that release 9966f4f ran. */
 class ReleasedSetupsIT {
 
     @ParameterizedTest
     @CsvSource({"256m, 2, 0", "96m, 1, 1"})
-    void aSixMegabyteMessageToARemoteNamedLocalIsForwardedOrCounted(String heap, int forwarded, int dropped, @TempDir Path directory) {
+    void aSixMegabyteMessageToARemoteNamedLocalIsForwardedOrCounted(
+            String heap, int forwarded, int dropped, @TempDir Path directory) {
         try (TestBroker local = TestBroker.started();
                 TestBroker remote = TestBroker.started();
                 Subscriber cloud = Subscriber.to(remote, "#");
                 Publisher publisher = Publisher.to(local);
-                ServiceProcess service = ServiceProcess.builder("released-" + heap, directory.resolve("data")).packaged().jvmOption("-Xmx" + heap).config("""
+                ServiceProcess service = ServiceProcess.builder("released-" + heap, directory.resolve("data"))
+                        .packaged()
+                        .jvmOption("-Xmx" + heap)
+                        .config("""
                         local.server = "%s"
                         remotes.local.server = "%s"
                         bridges.up { remote = local, filter_topic = "a/#", remote_topic = "${topic}" }
-                        """.formatted(local.address(), remote.address())).start().awaitReady()) {
+                        """.formatted(local.address(), remote.address()))
+                        .start()
+                        .awaitReady()) {
             service.status().awaitOk("up");
 
             publisher.payloadBytes(6 << 20).publish("a/b", 1);

@@ -1,25 +1,25 @@
 package dev.mqttdq.upgrade;
 
-import dev.mqttdq.testkit.Arrival;
-import java.util.Map;
-import dev.mqttdq.testkit.MessageLog;
 import static org.assertj.core.api.Assertions.assertThat;
-import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import static org.awaitility.Awaitility.await;
-import dev.mqttdq.testkit.Ports;
-import dev.mqttdq.testkit.WireClient;
-import java.util.List;
-import java.util.stream.LongStream;
+
+import dev.mqttdq.testkit.Arrival;
+import dev.mqttdq.testkit.MessageLog;
 import dev.mqttdq.testkit.Mosquitto;
-import java.nio.file.Path;
+import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.TcpProxy;
 import dev.mqttdq.testkit.TestBroker;
-import dev.mqttdq.testkit.ServiceProcess;
-import dev.mqttdq.testkit.Publisher;
-import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.WireClient;
+import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.eclipse.paho.mqttv5.common.packet.UserProperty;
-
 
 /** Fills a data directory through a release's public interface, and verifies that a later version finds exactly that state. */
 final class StoredState implements AutoCloseable {
@@ -65,7 +65,10 @@ final class StoredState implements AutoCloseable {
                 remotes.cloud.server = "%s"
                 queues.listener { port = %d, allow_anonymous = true, rules = [{ allow = true, topics = ["$queue/#"] }] }
                 """.formatted(local.address(), link.address(), listener)
-                + bridge("up", "up", "") + bridge("drained", "drained", "") + bridge("resized", "resized", "buffer_pool_size = " + partitions) + more);
+                + bridge("up", "up", "")
+                + bridge("drained", "drained", "")
+                + bridge("resized", "resized", "buffer_pool_size = " + partitions)
+                + more);
     }
 
     private static String bridge(String name, String topic, String more) {
@@ -80,7 +83,8 @@ final class StoredState implements AutoCloseable {
         // Fixtures must outlive the default retention.
         String kept = "\"data_retention_period\": \"36500d\"";
         old.queues().createRegular("jobs", "up/#", kept);
-        old.queues().create("values", "values/#", kept + ", \"is_lastvalue\": true, \"key_expression\": \"message.topic\"");
+        old.queues()
+                .create("values", "values/#", kept + ", \"is_lastvalue\": true, \"key_expression\": \"message.topic\"");
         List<String> bridges = List.of("up", "drained", "resized", "old");
         bridges.forEach(old.status()::awaitOk);
         publish(SETTLED, "up/a", "drained/a", "resized/a", "old/a");
@@ -131,22 +135,32 @@ final class StoredState implements AutoCloseable {
         link.accept();
         try (Subscriber cloud = Subscriber.to(remote, "#");
                 ServiceProcess upgraded = service.start().awaitReady()) {
-            assertThat(upgraded.json("/bridges").path("orphans").findValuesAsString("bridge")).containsExactly("old");
+            assertThat(upgraded.json("/bridges").path("orphans").findValuesAsString("bridge"))
+                    .containsExactly("old");
             configure(2, bridge("renamed", "old", "renamed_from = old"));
             MessageLog log = cloud.awaitDistinct(3 * (MESSAGES - SETTLED) + atBroker);
             for (String bridge : List.of("up", "drained", "resized", "renamed")) {
-                assertThat(upgraded.status().awaitClosed(bridge).drop()).as(bridge).isZero();
+                assertThat(upgraded.status().awaitClosed(bridge).drop())
+                        .as(bridge)
+                        .isZero();
             }
-            Map.of("up/a", MESSAGES + atBroker, "resized/a", MESSAGES, "old/a", MESSAGES, "drained/a", SETTLED).forEach((topic, end) ->
-                    assertThat(log.arrivals(topic)).as(topic).extracting(Arrival::text).containsExactlyElementsOf(payloads(LongStream.range(SETTLED, end))));
+            Map.of("up/a", MESSAGES + atBroker, "resized/a", MESSAGES, "old/a", MESSAGES, "drained/a", SETTLED)
+                    .forEach((topic, end) -> assertThat(log.arrivals(topic))
+                            .as(topic)
+                            .extracting(Arrival::text)
+                            .containsExactlyElementsOf(payloads(LongStream.range(SETTLED, end))));
             assertThat(log.arrivals()).allSatisfy(arrival -> {
                 assertThat(arrival.qos()).isOne();
                 assertThat(arrival.properties().getUserProperties()).containsExactly(new UserProperty("site", "Kiel"));
             });
-            assertQueue(upgraded, "jobs", LongStream.range(SETTLED, MESSAGES + atBroker).filter(number -> number != CONSUMED_EARLY));
+            assertQueue(
+                    upgraded,
+                    "jobs",
+                    LongStream.range(SETTLED, MESSAGES + atBroker).filter(number -> number != CONSUMED_EARLY));
             assertQueue(upgraded, "values", LongStream.of(0, UPDATES - 1));
             if (hasDeadLetters) {
-                assertThat(upgraded.json("/bridges/drained/messages?state=dead").findValuesAsString("topic")).containsExactly("drained/large");
+                assertThat(upgraded.json("/bridges/drained/messages?state=dead").findValuesAsString("topic"))
+                        .containsExactly("drained/large");
                 assertThat(upgraded.json("/audit").path("changes")).hasSize(2);
             }
         }
@@ -161,12 +175,16 @@ final class StoredState implements AutoCloseable {
                 assertThat(WireClient.text(message)).isEqualTo(payload);
                 consumer.puback(message, 0);
             }
-            assertThat(upgraded.queues().await(queue, counts -> counts.messages() == 0).dropped()).isZero();
+            assertThat(upgraded.queues()
+                            .await(queue, counts -> counts.messages() == 0)
+                            .dropped())
+                    .isZero();
         }
     }
 
     private static List<String> payloads(LongStream numbers) {
-        return numbers.mapToObj(number -> (number + " " + ".".repeat(PAYLOAD_BYTES)).substring(0, PAYLOAD_BYTES)).toList();
+        return numbers.mapToObj(number -> (number + " " + ".".repeat(PAYLOAD_BYTES)).substring(0, PAYLOAD_BYTES))
+                .toList();
     }
 
     private WireClient consumer(String queue) {

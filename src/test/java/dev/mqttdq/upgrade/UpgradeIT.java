@@ -1,33 +1,31 @@
 package dev.mqttdq.upgrade;
 
-import java.util.Set;
-import dev.mqttdq.testkit.QueueConsumer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.Future;
-import java.util.stream.Collectors;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.ArrayList;
-import dev.mqttdq.testkit.Ports;
-import java.util.stream.IntStream;
-import dev.mqttdq.testkit.Mosquitto;
-import dev.mqttdq.testkit.Releases;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
-import dev.mqttdq.testkit.ServiceProcess;
-import java.util.List;
-import java.nio.file.Path;
-import dev.mqttdq.testkit.RequiresPrograms;
-import org.junit.jupiter.api.Tag;
-import dev.mqttdq.testkit.Publisher;
-import dev.mqttdq.testkit.Subscriber;
-import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
-import org.eclipse.paho.mqttv5.common.packet.UserProperty;
 
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.QueueConsumer;
+import dev.mqttdq.testkit.Releases;
+import dev.mqttdq.testkit.RequiresPrograms;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Replaces the running jar of each release with the packaged one. */
 @Tag("system")
@@ -46,7 +44,8 @@ class UpgradeIT {
     void keepsBacklogQueuesAndBrokerSessions(String release) {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto remote = StoredState.strictRemote();
-                StoredState state = new StoredState(release, "upgrade-" + release, directory.resolve("data"), local, remote)) {
+                StoredState state =
+                        new StoredState(release, "upgrade-" + release, directory.resolve("data"), local, remote)) {
             try (ServiceProcess old = state.service.release(release).start().awaitReady()) {
                 state.fill(old);
                 old.terminate();
@@ -60,7 +59,10 @@ class UpgradeIT {
 
     @Test
     void threeInstancesUpgradeOneByOneUnderTraffic() {
-        List<ServiceProcess.Builder> builders = IntStream.range(0, 3).mapToObj(i -> ServiceProcess.builder("rolling-" + i, directory.resolve("data-" + i)).property("mqtt-dq.node-name", "node-" + i)).toList();
+        List<ServiceProcess.Builder> builders = IntStream.range(0, 3)
+                .mapToObj(i -> ServiceProcess.builder("rolling-" + i, directory.resolve("data-" + i))
+                        .property("mqtt-dq.node-name", "node-" + i))
+                .toList();
         List<Integer> listeners = Ports.free(3);
         List<ServiceProcess> nodes = new ArrayList<>();
         ScheduledExecutorService traffic = Executors.newSingleThreadScheduledExecutor();
@@ -71,7 +73,11 @@ class UpgradeIT {
             for (ServiceProcess.Builder builder : builders) {
                 nodes.add(builder.release("a2d9aea")
                         .property("mqtt-dq.cluster.enabled", "true")
-                        .property("mqtt-dq.cluster.peers", builders.stream().map(peer -> "127.0.0.1:" + peer.port()).collect(Collectors.joining(",")))
+                        .property(
+                                "mqtt-dq.cluster.peers",
+                                builders.stream()
+                                        .map(peer -> "127.0.0.1:" + peer.port())
+                                        .collect(Collectors.joining(",")))
                         .config("""
                                 local.server = "%s"
                                 remotes.cloud.server = "%s"
@@ -82,7 +88,8 @@ class UpgradeIT {
                         .start());
             }
             awaitHealthy(nodes);
-            Future<?> publishing = traffic.scheduleWithFixedDelay(() -> publisher.publish("a/b", 1), 0, 20, TimeUnit.MILLISECONDS);
+            Future<?> publishing =
+                    traffic.scheduleWithFixedDelay(() -> publisher.publish("a/b", 1), 0, 20, TimeUnit.MILLISECONDS);
 
             for (int i = 0; i < nodes.size(); i++) {
                 nodes.get(i).terminate();
@@ -95,9 +102,11 @@ class UpgradeIT {
             await().until(traffic::isTerminated);
             assertThat(publisher.awaitAcknowledged()).isZero();
             int sent = publisher.acknowledgedCount();
-            assertThat(cloud.awaitDistinct(sent).missing(publisher.acknowledged(), topic -> topic)).isEmpty();
+            assertThat(cloud.awaitDistinct(sent).missing(publisher.acknowledged(), topic -> topic))
+                    .isEmpty();
             try (QueueConsumer consumer = QueueConsumer.start(listeners.get(0), "mqttv5", "$queue/jobs")) {
-                await().untilAsserted(() -> assertThat(Set.copyOf(consumer.numbers())).hasSize(sent));
+                await().untilAsserted(
+                                () -> assertThat(Set.copyOf(consumer.numbers())).hasSize(sent));
             }
         } finally {
             traffic.shutdownNow();

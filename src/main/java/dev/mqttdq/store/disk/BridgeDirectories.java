@@ -185,9 +185,9 @@ public final class BridgeDirectories implements BridgeLogs {
                     .mapToLong(path -> path.toFile().length())
                     .sum();
         } catch (IOException | UncheckedIOException e) {
-// Files come and go while a broker session drains into the orphan.
-log.debug("Cannot measure {}", directory, e);
-return 0;
+            // Files come and go while a broker session drains into the orphan.
+            log.debug("Cannot measure {}", directory, e);
+            return 0;
         }
     }
 }

@@ -119,7 +119,9 @@ public final class DirectoryMarker {
     void requireNobodyElse() {
         String present = storedOwner();
         if (present != null && !present.equals(owner)) {
-            throw new StorageException(Kind.LOCKED, directory + " belongs to " + present + ", not to " + owner + "; choose another directory");
+            throw new StorageException(
+                    Kind.LOCKED,
+                    directory + " belongs to " + present + ", not to " + owner + "; choose another directory");
         }
     }
 

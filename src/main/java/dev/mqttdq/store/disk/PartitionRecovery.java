@@ -265,7 +265,10 @@ final class PartitionRecovery {
     private void passOver(long from, long to) {
         long passed = settled.add(from, to);
         if (passed > 0) {
-            LOG.info("{} messages of {} have no file and no checkpoint; treating them as settled", passed, directory.path());
+            LOG.info(
+                    "{} messages of {} have no file and no checkpoint; treating them as settled",
+                    passed,
+                    directory.path());
         }
     }
 

@@ -123,7 +123,8 @@ final class Segment {
         Block first = map.get(map.firstKey());
         Block last = map.get(map.lastKey());
         if (first == null || last == null || first.firstOffset() < firstOffset) {
-            throw new StorageException(StorageException.Kind.CORRUPT, file + " contains offsets that do not match its name");
+            throw new StorageException(
+                    StorageException.Kind.CORRUPT, file + " contains offsets that do not match its name");
         }
         // All that one process writes is of one layout.
         StorageException newer = first.collectIntact(first.firstOffset(), first.firstOffset() + 1, new HashMap<>());

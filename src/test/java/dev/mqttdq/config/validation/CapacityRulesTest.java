@@ -1,9 +1,10 @@
 package dev.mqttdq.config.validation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.mqttdq.config.reload.ConfigurationSources;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CapacityRulesTest {
 
@@ -13,6 +14,9 @@ class CapacityRulesTest {
         assertThat(ConfigurationSources.hocon("""
                 remotes.cloud.server = h
                 bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", buffer_pool_size = %d }
-                """.formatted(partitions)).problems()).singleElement().asString().contains(expected, "lower buffer_pool_size");
+                """.formatted(partitions)).problems())
+                .singleElement()
+                .asString()
+                .contains(expected, "lower buffer_pool_size");
     }
 }

@@ -70,19 +70,23 @@ class QueueLayoutTest {
     }
 
     @Test
-void aFormat1QueueMakesRoomForSeveralAdoptedGenerations(@TempDir Path former) throws IOException {
-Files.writeString(directory.resolve("layout.properties"), "partitions=1\ngeneration=1\n");
-prepareWithContent(1);
-layout().prepare(3);
-for (int partitions = 1; partitions <= 2; partitions++) {
-new QueueLayout(former).prepare(partitions);
-Files.writeString(Files.createDirectory(former.resolve("0")).resolve("content"), "former " + partitions); }
+    void aFormat1QueueMakesRoomForSeveralAdoptedGenerations(@TempDir Path former) throws IOException {
+        Files.writeString(directory.resolve("layout.properties"), "partitions=1\ngeneration=1\n");
+        prepareWithContent(1);
+        layout().prepare(3);
+        for (int partitions = 1; partitions <= 2; partitions++) {
+            new QueueLayout(former).prepare(partitions);
+            Files.writeString(Files.createDirectory(former.resolve("0")).resolve("content"), "former " + partitions);
+        }
 
-layout().adopt(former);
+        layout().adopt(former);
 
-assertThat(layout().surplus()).flatMap(QueueLayoutTest::contents).containsExactly("former 1", "former 2", "0 of 1"); }
+        assertThat(layout().surplus())
+                .flatMap(QueueLayoutTest::contents)
+                .containsExactly("former 1", "former 2", "0 of 1");
+    }
 
-private QueueLayout layout() {
+    private QueueLayout layout() {
         return new QueueLayout(directory);
     }
 
