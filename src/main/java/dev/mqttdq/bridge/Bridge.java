@@ -47,6 +47,7 @@ final class Bridge implements Running {
     private static final Logger log = LoggerFactory.getLogger(Bridge.class);
     private static final Duration DRAIN_LIMIT = Duration.ofSeconds(2);
     private static final Duration INFLIGHT_GRACE = Duration.ofSeconds(3);
+    private static final Duration RETAINED_CHECK = Duration.ofSeconds(1);
     private static final Duration SURPLUS_CHECK = Duration.ofMillis(250);
 
     private final BridgeSettings settings;
@@ -89,7 +90,11 @@ final class Bridge implements Running {
                 partitions.publishing(),
                 runtime,
                 channel,
-                counters.sending(partitions.deadLetters(), node, context.links()));
+                counters.sending(
+                        partitions.deadLetters(),
+                        node,
+                        context.links(),
+                        context.sources().gateTo(settings.remote())));
         ingress = new IngressAdapter(
                 subscription,
                 context.sessions(),
@@ -107,6 +112,26 @@ final class Bridge implements Running {
         connectors.start();
         inbound.start();
         watchSurplus();
+        context.sources().add(settings.name(), ingress);
+        if (settings.restoreRetained()) {
+            watchRetained(new RetainedRestore(counters.queue()));
+        }
+    }
+
+    private void watchRetained(RetainedRestore restore) {
+        ingressLoop.schedule(RETAINED_CHECK, () -> {
+            List<ConnectorSnapshot> pool = connectors.snapshots();
+            if (ingress.state().subscribed()
+                    && pool.stream().allMatch(ConnectorSnapshot::connected)
+                    && restore.isDue(
+                            pool.stream()
+                                    .mapToLong(ConnectorSnapshot::reconnects)
+                                    .sum(),
+                            counters.failedConnects())) {
+                ingress.requestRetained();
+            }
+            watchRetained(restore);
+        });
     }
 
     /** Goes from one generation of partitions to the next when the earlier one is empty. */
@@ -186,6 +211,7 @@ final class Bridge implements Running {
     @Override
     public void stop() throws InterruptedException {
         try {
+            context.sources().remove(settings.name(), ingress);
             ingress.drain(DRAIN_LIMIT);
             context.flows().remove(inbound);
             ingressLoop.executeAndWait(() -> {}, INFLIGHT_GRACE);

@@ -42,7 +42,8 @@ class BridgeConfiguration {
                 nanoTime,
                 clock,
                 network,
-                new RemoteLinks());
+                new RemoteLinks(),
+                new SourceSessions(configurations::current));
         return new BridgeManager(configurations, context, Times.DEFAULT);
     }
 

@@ -28,4 +28,5 @@ record BridgeContext(
         LongSupplier nanoTime,
         InstantSource wallClock,
         Network network,
-        RemoteLinks links) {}
+        RemoteLinks links,
+        SourceSessions sources) {}

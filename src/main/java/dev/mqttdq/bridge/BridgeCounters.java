@@ -4,11 +4,13 @@ import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.DeadLetters;
+import dev.mqttdq.egress.SendGate;
 import dev.mqttdq.egress.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.SourceMonitor;
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.Settlement;
@@ -102,8 +104,8 @@ final class BridgeCounters {
     }
 
     /** What the connectors count with. */
-    SendingContext sending(DeadLetters deadLetters, @Nullable String node, RemoteLinks links) {
-        return new SendingContext(retries, this::published, deadLetters, node, links, bytesSent);
+    SendingContext sending(DeadLetters deadLetters, @Nullable String node, RemoteLinks links, SendGate gate) {
+        return new SendingContext(retries, this::published, deadLetters, node, links, bytesSent, gate);
     }
 
     /** Messages without an end, as far as is counted. */
@@ -175,5 +177,9 @@ final class BridgeCounters {
     void remove() {
         registry.remove(enqueue);
         registry.remove(publish);
+    }
+
+    long failedConnects() {
+        return retries.getOrDefault(RemoteException.Reason.CONNECT_FAILED.label(), 0L);
     }
 }

@@ -35,7 +35,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param keepalive MQTT keep-alive in seconds; 0 disables it.
  * @param clientidPrefix Client ID prefix for subscribing. At a remote it is followed by the remote's and the bridge's name, and
  *     must be unique per site. After a change, the old session is drained and ended. Empty selects the default.
- * @param sessionExpiry Seconds for which the broker keeps the session and its messages while this service is disconnected.
+ * @param sessionExpiry Seconds for which the broker keeps the session and its messages while this service is disconnected. 0 uses
+ *     a clean session, which loses the messages published in that time.
  * @param receiveMaximum Maximum unacknowledged incoming QoS 1 and 2 messages per bridge or queue. Lower values make mosquitto
  *     drop messages in bursts. Memory is bounded independently.
  * @param maxPacketSize Maximum size of a received message, with its topic and properties. A larger one is acknowledged, dropped
@@ -70,7 +71,7 @@ public record BrokerSettings(
 
         @Quiet @DefaultValue(DEFAULT_PREFIX) String clientidPrefix,
 
-        @Quiet @Name("session_expiry_s") @DefaultValue("86400") @Min(1)
+        @Quiet @Name("session_expiry_s") @DefaultValue("86400") @Min(0)
         Duration sessionExpiry,
 
         @Quiet @DefaultValue("65535") @Min(1) @Max(65_535) int receiveMaximum,
@@ -89,6 +90,7 @@ public record BrokerSettings(
 
     public BrokerSettings {
         broker = broker.withPort(ssl, access);
+        connections = link.clientid() == null ? connections : 1;
         if (profile != null) {
             subscribeQos = subscribeQos.atMost(profileLimits.limitsOf(profile).qos());
             protocol = profile.isBeforeV5() ? SourceProtocol.V4 : protocol;
@@ -178,15 +180,18 @@ public record BrokerSettings(
      *     the same credentials and TLS settings. Subscriptions use only {@code server}, which holds their session.
      * @param maxReconnectDelay Maximum reconnect back-off in seconds. Unset: 60, or 10 for subscriptions at the local broker.
      * @param maxBytesPerSecond Cap on the MQTT bytes per second that all bridges of this instance publish to this broker; 0 for no cap.
+     * @param clientid Exact client ID, for brokers that bind it to a device. All bridges then publish and subscribe on one connection,
+     *     with this broker's {@code proto_ver} and {@code keepalive_s}. QoS 2 is published as QoS 1 unless {@code session_expiry_s} is 0.
      * @param topicAliases Whether bridges use topic aliases if an MQTT 5 broker offers them.
      */
     public record LinkSettings(
             @Nullable List<ServerAddress> fallbackServers,
             @Name("max_reconnect_delay_s") @Min(1) @Nullable Duration maxReconnectDelay,
             @Quiet @DefaultValue("0") @Min(0) long maxBytesPerSecond,
+            @Nullable String clientid,
             @Quiet @DefaultValue("true") boolean topicAliases) {
 
-        public static final LinkSettings DEFAULT = new LinkSettings(null, null, 0, true);
+        public static final LinkSettings DEFAULT = new LinkSettings(null, null, 0, null, true);
     }
 
     /** The server followed by its fallbacks. */

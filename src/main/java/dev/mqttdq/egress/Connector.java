@@ -54,6 +54,7 @@ import org.springframework.messaging.support.GenericMessage;
 final class Connector implements SessionListener<PublishingConnection> {
 
     private static final Logger log = LoggerFactory.getLogger(Connector.class);
+    private static final Duration MAX_GATED = Duration.ofSeconds(10);
     private static final Duration SCAN = Duration.ofSeconds(1);
     private static final Duration IDLE_CHECK = Duration.ofMillis(20);
     private static final Duration SEARCH_CHECK = Duration.ofMillis(50);
@@ -62,6 +63,8 @@ final class Connector implements SessionListener<PublishingConnection> {
         /** Not started, or stopping. */
         STOPPED,
         CONNECTING,
+        /** Connected, and waiting for the {@link SendGate}. */
+        GATED,
         /** Connected, but the remote has not responded to any message yet. */
         UNPROVEN,
         PROVEN,
@@ -294,7 +297,8 @@ final class Connector implements SessionListener<PublishingConnection> {
         connectionProblem = null;
         connections++;
         if (state == State.CONNECTING) {
-            state = action == SessionResumption.Action.RESUME ? State.RESUMING : State.UNPROVEN;
+            state = action == SessionResumption.Action.RESUME ? State.RESUMING : State.GATED;
+            shared.sending().gate().remoteIsReachable();
         }
         if (action == SessionResumption.Action.RESUME) {
             shared.outbound().send(new GenericMessage<>(new RemotePublisher.Deliveries(connection, false, inflight())));
@@ -327,7 +331,7 @@ final class Connector implements SessionListener<PublishingConnection> {
                                 "{}: {}{}", settings.name(), diagnosis, RepeatedWarning.suppressed(suppressed)));
             }
         }
-        state = isConnectedState() || state == State.RESUMING ? State.CONNECTING : state;
+        state = isConnectedState() || state == State.RESUMING || state == State.GATED ? State.CONNECTING : state;
         snapshot = takeSnapshot();
     }
 
@@ -435,6 +439,13 @@ final class Connector implements SessionListener<PublishingConnection> {
         if (state == State.RESUMING && window.size() == 0) {
             state = State.CONNECTING;
             replaceConnection();
+        }
+        if (state == State.GATED) {
+            if (shared.sending().gate().isOpen() || now() - connectedAt > MAX_GATED.toNanos()) {
+                state = State.UNPROVEN;
+            } else {
+                pumpTask.runWithin(IDLE_CHECK);
+            }
         }
         link.beginBatch(now());
         PublishingConnection current = connection;

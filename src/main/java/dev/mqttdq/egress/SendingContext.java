@@ -23,4 +23,5 @@ public record SendingContext(
         DeadLetters deadLetters,
         @Nullable String node,
         RemoteLinks links,
-        LongAdder bytesSent) {}
+        LongAdder bytesSent,
+        SendGate gate) {}

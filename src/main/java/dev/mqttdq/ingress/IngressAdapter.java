@@ -128,6 +128,19 @@ public final class IngressAdapter extends MessageProducerSupport {
                         next, notes, runtime, handOver, this, consumes ? new Receiver() : MessageListener.NONE));
     }
 
+    /** Ends a pending reconnect back-off. */
+    public void connectNow() {
+        loop.execute(() -> sessions.session().connectNow());
+    }
+
+    /** Has the broker send its retained messages again. */
+    public void requestRetained() {
+        loop.execute(() -> {
+            replayingRetained = null;
+            sessions.session().requestRetained();
+        });
+    }
+
     SourceMonitor monitor() {
         return monitor;
     }

@@ -67,6 +67,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     private final SessionChecks checks;
     private final TakeoverDetector takeovers;
     private int disconnects;
+    private boolean retainedWanted;
     private boolean shareGroupVerified;
 
     private boolean started;
@@ -217,6 +218,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
                 && connack.sessionPresent()
                 && subscription.askingAgainReplays(connack.features().version())
                 && !lacksSharedSubscriptions()
+                && !retainedWanted
                 && notes.holds(subscription);
         tell(true, false, null);
         if (subscribed) {
@@ -259,6 +261,18 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
                                 takeovers.conflict(loop.nanoTime()), String.valueOf(reason.getMessage())));
     }
 
+    void connectNow() {
+        session.reconnectAfter(Duration.ZERO);
+    }
+
+    /** Repeating a subscription replays retained messages without interrupting it. */
+    void requestRetained() {
+        retainedWanted = true;
+        if (current != null && presence == Presence.STAYING) {
+            beginWith(current);
+        }
+    }
+
     int disconnects() {
         return disconnects;
     }
@@ -289,7 +303,8 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
                     called(),
                     Printable.of(subscription.subscribedFilters().toString()));
         }
-        if (!isV5() && source.retainHandling() == 2) {
+        int retainHandling = retainedWanted ? 0 : source.retainHandling();
+        if (!isV5() && retainHandling == 2) {
             messages.skipRetainedOn(connection);
         }
         List<TopicFilter> filters = subscription.filters();
@@ -306,6 +321,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
                 }
                 grants.add(suback.grantedQos());
                 if (grants.size() == filters.size()) {
+                    retainedWanted = false;
                     checks.subscribed(Collections.min(grants));
                     granted(connection, earlier);
                 }
@@ -316,7 +332,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
                             subscription.onWire(filter),
                             numbered ? Copies.identifier(filter) : 0,
                             source.subscribeQos(),
-                            source.retainHandling(),
+                            retainHandling,
                             result));
             delay = source.profile() == null
                     ? delay

@@ -66,6 +66,16 @@ public record LocalSubscription(
         }
         String name =
                 prefix(source) + bridge + (instance.shareGroup() == null ? "" : "-" + ClientIdHash.of(instance.node()));
+        String exact = source.link().clientid();
+        if (exact != null) {
+            return new LocalSubscription(
+                    bridge,
+                    source,
+                    wanted,
+                    sessions.claim(bridge, formerly, source.server()).orElse(exact),
+                    null,
+                    exact);
+        }
         String clientId =
                 sessions.claim(bridge, formerly, source.server()).orElseGet(() -> sessions.free(name, bridge));
         String target = sessions.clientIds(bridge, source.server()).stream()

@@ -16,7 +16,7 @@ record SessionChecks(LocalSubscription subscription, SourceMonitor monitor) {
     /** @param sessionExpected whether the broker had a session for this client ID */
     void connected(Connack connack, boolean sessionExpected) {
         BrokerSettings source = subscription.source();
-        if (sessionExpected && !connack.sessionPresent()) {
+        if (sessionExpected && !source.sessionExpiry().isZero() && !connack.sessionPresent()) {
             monitor.countLostSession();
             monitor.warn(
                     Kind.SESSION_LOST,

@@ -47,6 +47,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
     private volatile @Nullable Pipeline pipeline;
     private boolean probeCreatedSession;
     private boolean closed;
+    private Consumer<RemoteException> closeObserver = reason -> {};
 
     BrokerConnection(
             SessionSettings settings,
@@ -188,27 +189,39 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
 
     @Override
     public void disconnect() {
-        execute(() -> close(ConnectHandler::disconnect));
+        execute(() -> close(ConnectHandler::disconnect, closedLocally()));
     }
 
     @Override
     public void abort() {
-        execute(() -> close(ConnectHandler::abort));
+        execute(() -> close(ConnectHandler::abort, closedLocally()));
     }
 
-    private void close(Consumer<ConnectHandler> how) {
+    /** Unlike the listener, the observer also learns of a deliberate close. Call it on the I/O thread. */
+    void onClose(Consumer<RemoteException> observer) {
+        closeObserver = observer;
+    }
+
+    private static RemoteException closedLocally() {
+        return new RemoteException(RemoteException.Reason.OTHER, "another bridge closed the shared connection")
+                .ofOthers();
+    }
+
+    private void close(Consumer<ConnectHandler> how, RemoteException reason) {
         closed = true;
         if (pipeline != null) {
             how.accept(pipeline.connect);
         }
+        closeObserver.accept(reason);
     }
 
-    private void fail(RemoteException reason) {
+    /** Closes the connection and tells the listener. Call it on the I/O thread. */
+    void fail(RemoteException reason) {
         if (!closed) {
             if (pipeline != null) {
                 pipeline.inbound.deliverBatch();
             }
-            close(ConnectHandler::abort);
+            close(ConnectHandler::abort, reason);
             listener.disconnected(reason);
         }
     }

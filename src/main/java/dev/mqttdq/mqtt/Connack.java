@@ -61,4 +61,14 @@ public record Connack(
     public Connack withoutSession() {
         return new Connack(false, receiveMaximum, maximumPacketSize, maximumQos, retainAvailable, features);
     }
+
+    Connack withoutQos2() {
+        return new Connack(
+                sessionPresent,
+                receiveMaximum,
+                maximumPacketSize,
+                maximumQos.atMost(Qos.AT_LEAST_ONCE),
+                retainAvailable,
+                features);
+    }
 }

@@ -109,23 +109,41 @@ public final class Network implements AutoCloseable {
                 ReceiveBudget budget,
                 SessionListener<? super BrokerConnection> listener,
                 MessageListener messages) {
+            if (settings.clientId().equals(settings.broker().link().clientid())) {
+                return shared(settings, 0).subscriber(settings, budget, listener, messages);
+            }
             return new BrokerConnection(settings, Network.this, thread, budget, listener, messages);
         }
 
         /** Creates an unconnected connection for publishing, shared if the broker's settings ask for that. */
         PublishingConnection publisher(SessionSettings settings, SessionListener<PublishingConnection> listener) {
             int connections = settings.broker().connections();
+            String exact = settings.broker().link().clientid();
+            if (exact != null) {
+                // A clean start would discard the session of a bridge that subscribes with this ID.
+                SessionSettings device = SessionSettings.ofReceiver(
+                        settings.broker(), exact, settings.broker().sessionExpiry());
+                return shared(settings, 0)
+                        .seat(
+                                device.with(device.options()
+                                        .withMinBytesPerSecond(
+                                                settings.options().minBytesPerSecond())),
+                                thread,
+                                listener);
+            }
             // A will belongs to one client.
             if (connections > 0 && settings.will() == null) {
                 // The ids of a bridge differ in the number at their end, so that each has another place.
                 int place = Math.floorMod(settings.clientId().hashCode(), connections);
-                return shared.computeIfAbsent(
-                                settings.broker().name() + " " + place,
-                                key -> new SharedConnection(Network.this, threads.next()))
-                        .seat(settings, thread, listener);
+                return shared(settings, place).seat(settings, thread, listener);
             }
             return dedicated(settings, ReceiveBudget.unlimited(), listener, MessageListener.NONE);
         }
+    }
+
+    private SharedConnection shared(SessionSettings settings, int place) {
+        return shared.computeIfAbsent(
+                settings.broker().key() + " " + place, key -> new SharedConnection(this, threads.next()));
     }
 
     /** Completed on a thread that may wait, with the reason where there is no such target. */

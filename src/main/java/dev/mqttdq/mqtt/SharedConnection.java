@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -34,6 +35,12 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
     /** Whether nothing is to be sent beside the one that is not answered yet. */
     private boolean alone;
 
+    /** Whether the connection belongs to a {@link #subscriber}, and so outlives its publishers. */
+    private boolean subscribed;
+
+    /** Whether the broker has started a new session that no subscriber has been told of. */
+    private boolean sessionIsNew;
+
     private volatile @Nullable BrokerConnection connection;
     private @Nullable SessionSettings settings;
     private volatile @Nullable Connack connack;
@@ -46,6 +53,42 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
     /** A seat that is not taken yet. */
     PublishingConnection seat(SessionSettings wanted, EventLoop own, SessionListener<PublishingConnection> listener) {
         return new Seat(wanted, own, listener);
+    }
+
+    /**
+     * Creates the connection of the one subscriber of an exact client ID; publishers then use it too. It replaces a connection that they
+     * opened, on which nothing was acknowledged, so the broker redelivers.
+     */
+    BrokerConnection subscriber(
+            SessionSettings wanted,
+            ReceiveBudget budget,
+            SessionListener<? super BrokerConnection> listener,
+            MessageListener messages) {
+        SessionListener<BrokerConnection> both = new SessionListener<>() {
+            @Override
+            public void connected(BrokerConnection accepted, Connack limits) {
+                SharedConnection.this.connected(accepted, limits);
+                if (sessionIsNew) {
+                    messages.sessionCreated();
+                }
+                listener.connected(accepted, sessionIsNew ? limits.withoutSession() : limits);
+                sessionIsNew = false;
+            }
+
+            @Override
+            public void disconnected(RemoteException reason) {
+                listener.disconnected(reason);
+            }
+        };
+        BrokerConnection created = new BrokerConnection(wanted, network, thread, budget, both, messages);
+        created.execute(() -> {
+            end(new RemoteException(Reason.OTHER, "reconnecting to subscribe on the shared connection").ofOthers());
+            connection = created;
+            settings = wanted;
+            subscribed = true;
+            created.onClose(this::end);
+        });
+        return created;
     }
 
     private record Publish(
@@ -75,7 +118,7 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
         if (seats.remove(seat)) {
             waiting.removeIf(one -> one.seat == seat);
             BrokerConnection last = connection;
-            if (seats.isEmpty() && last != null) {
+            if (seats.isEmpty() && !subscribed && last != null) {
                 forget();
                 last.disconnect();
             } else {
@@ -85,6 +128,7 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
     }
 
     private void forget() {
+        subscribed = false;
         connection = null;
         settings = null;
         connack = null;
@@ -109,7 +153,7 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
         if (connack == null || sent.isEmpty()) {
             return connack != null;
         }
-        boolean v5 = next.seat.wanted.version() == ProtocolVersion.V5;
+        boolean v5 = connack.features().version() == ProtocolVersion.V5;
         return !alone
                 && !next.alone
                 && sent.size() < connack.receiveMaximum()
@@ -131,8 +175,12 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
     @Override
     public void connected(PublishingConnection accepted, Connack limits) {
         if (accepted == connection) {
-            connack = limits;
-            List.copyOf(seats).forEach(seat -> seat.listener.connected(seat, limits));
+            sessionIsNew |= !limits.sessionPresent();
+            // A persistent session may still hold packet IDs, and the broker would discard a new QoS 2 message that
+            // reuses one.
+            Connack usable = Objects.requireNonNull(settings).sessionExpiry().isZero() ? limits : limits.withoutQos2();
+            connack = usable;
+            List.copyOf(seats).forEach(seat -> seat.listener.connected(seat, usable));
         }
     }
 
@@ -150,7 +198,7 @@ final class SharedConnection implements SessionListener<PublishingConnection> {
         List<Seat> left = List.copyOf(seats);
         seats.clear();
         forget();
-        last.abort();
+        last.fail(reason);
         left.forEach(seat -> seat.listener.disconnected(seat == culprit ? reason : reason.ofOthers()));
     }
 

@@ -451,7 +451,8 @@ class BridgeManagerTest {
                 System::nanoTime,
                 InstantSource.system(),
                 network,
-                new RemoteLinks());
+                new RemoteLinks(),
+                new SourceSessions(configurations::current));
         manager = new BridgeManager(configurations, parts, new Times(RETRY, stopLimit));
     }
 

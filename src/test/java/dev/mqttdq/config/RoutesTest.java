@@ -204,4 +204,15 @@ class RoutesTest {
     private static BridgeSettings bridge(Configuration configuration, String name) {
         return Objects.requireNonNull(configuration.bridges().get(name));
     }
+
+    @Test
+    void anExactClientIdAllowsOneSubscribingBridge() {
+        assertThat(ConfigurationSources.hocon("""
+    remotes.r { server = h, clientid = device }
+    bridges.a { source = r, remote = local, filter_topic = a, remote_topic = a }
+    bridges.b { source = r, remote = local, filter_topic = b, remote_topic = b }
+    """).problems())
+                .extracting(Problem::key)
+                .containsExactly("remotes.r.clientid");
+    }
 }

@@ -7,6 +7,7 @@ import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.egress.RemotePublisher;
+import dev.mqttdq.egress.SendGate;
 import dev.mqttdq.egress.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RemoteLinks;
@@ -73,7 +74,8 @@ public final class RemoteSide implements AutoCloseable {
                                 how -> CompletableFuture.completedFuture(deadLetters)),
                         null,
                         links,
-                        new LongAdder()));
+                        new LongAdder(),
+                        SendGate.OPEN));
     }
 
     /** Opened and sending. */

@@ -73,7 +73,19 @@ public final class ConfigurationRules {
                     path + ".remote_session",
                     "persistent",
                     "must be clean with proto_ver = v3 or with shared connections ("
-                            + bridge.remote().key() + ".connections)");
+                            + bridge.remote().key() + ".connections or .clientid)");
+        }
+        if (bridge.restoreRetained() && configuration.cluster().enabled()) {
+            findings.refuse(
+                    path + ".restore_retained",
+                    true,
+                    "must be false if cluster.enabled is true: shared subscriptions receive no retained messages");
+        }
+        if (bridge.remote().link().clientid() != null && bridge.protoVer() == ProtocolVersion.V3) {
+            findings.refuse(
+                    path + ".proto_ver",
+                    "v3",
+                    "must be v4 or v5 if " + bridge.remote().key() + ".clientid is set");
         }
         String version = path + ".proto_ver";
         if (!findings.concern(version)) {
@@ -250,6 +262,7 @@ public final class ConfigurationRules {
     private void check(BrokerSettings broker) {
         String path = broker.key();
         ProfileRules.check(broker, findings);
+        checkExactClientId(broker);
         SslSettings ssl = broker.ssl();
         if (ssl.certfile() != null && ssl.keyfile() == null) {
             findings.refuse(path + ".ssl.keyfile", "is required with ssl.certfile");
@@ -273,6 +286,34 @@ public final class ConfigurationRules {
                     + " read it");
         } else if (ssl.enable() && ssl.verify() == SslSettings.Verify.VERIFY_NONE) {
             findings.warn(path + ".ssl.verify is verify_none: the broker's certificate is not verified");
+        }
+    }
+
+    private void checkExactClientId(BrokerSettings broker) {
+        String clientId = broker.link().clientid();
+        if (clientId == null) {
+            return;
+        }
+        String key = broker.key() + ".clientid";
+        if (broker.isLocal() || configuration.cluster().enabled()) {
+            findings.refuse(
+                    key,
+                    "must not be set for the local broker or in a cluster, which need several client IDs; use clientid_prefix");
+        }
+        List<String> subscribers = configuration.bridges().values().stream()
+                .filter(bridge -> bridge.enable()
+                        && clientId.equals(bridge.source().link().clientid()))
+                .map(BridgeSettings::name)
+                .toList();
+        if (subscribers.size() > 1) {
+            findings.refuse(
+                    key,
+                    "allows one subscribing bridge, but is used by " + String.join(", ", subscribers)
+                            + "; list all filters in one filter_topic");
+        }
+        if (broker.servers().size() > 1) {
+            findings.warn(broker.key() + ".fallback_servers is not used, because the session of " + key
+                    + " exists on one server");
         }
     }
 

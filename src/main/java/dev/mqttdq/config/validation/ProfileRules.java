@@ -30,10 +30,11 @@ final class ProfileRules {
     }
 
     static void check(String path, BridgeSettings bridge, Findings findings) {
-        if (bridge.source().profile() == Profile.AZURE_IOT_HUB) {
+        if (bridge.source().profile() == Profile.AZURE_IOT_HUB
+                && bridge.source().link().clientid() == null) {
             findings.warn(
                     path
-                            + ".source cannot work: azure-iot-hub allows one connection per device, with the device ID as client ID; use another source");
+                            + ".source cannot work: azure-iot-hub allows one connection per device, with the device ID as client ID; set the remote's clientid");
         }
         Profile profile = bridge.remote().profile();
         if (profile == null) {

@@ -1,0 +1,65 @@
+package dev.mqttdq.bridge;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.egress.SendGate;
+import dev.mqttdq.ingress.IngressAdapter;
+import dev.mqttdq.ingress.IngressState;
+import dev.mqttdq.ingress.IngressState.Presence;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** The source sessions of the running bridges, so that queued requests are not sent before their replies are subscribed. Thread-safe. */
+final class SourceSessions {
+
+    private final Supplier<Configuration> configuration;
+    private final Map<String, IngressAdapter> byBridge = new ConcurrentHashMap<>();
+
+    SourceSessions(Supplier<Configuration> configuration) {
+        this.configuration = configuration;
+    }
+
+    void add(String bridge, IngressAdapter ingress) {
+        byBridge.put(bridge, ingress);
+    }
+
+    void remove(String bridge, IngressAdapter ingress) {
+        byBridge.remove(bridge, ingress);
+    }
+
+    SendGate gateTo(BrokerSettings remote) {
+        return new SendGate() {
+            @Override
+            public boolean isOpen() {
+                return subscribersAt(remote)
+                        .map(byBridge::get)
+                        .allMatch(ingress -> ingress != null && isReady(ingress.state()));
+            }
+
+            @Override
+            public void remoteIsReachable() {
+                subscribersAt(remote)
+                        .map(byBridge::get)
+                        .filter(Objects::nonNull)
+                        .forEach(IngressAdapter::connectNow);
+            }
+        };
+    }
+
+    private Stream<String> subscribersAt(BrokerSettings broker) {
+        return configuration.get().bridges().values().stream()
+                .filter(bridge -> bridge.enable() && bridge.source().key().equals(broker.key()))
+                .map(BridgeSettings::name);
+    }
+
+    /** Waiting would not help a subscription that was refused or is being drained. */
+    private static boolean isReady(IngressState state) {
+        return state.subscribed()
+                || state.presence() != Presence.STAYING
+                || (state.connected() && state.problem() != null);
+    }
+}
