@@ -13,6 +13,7 @@ import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.ConfigMaps;
 import dev.mqttdq.config.source.SpringSettings;
 import dev.mqttdq.config.validation.ConfigurationRules;
+import dev.mqttdq.config.validation.LikelyMistakes;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
@@ -140,6 +141,7 @@ public final class ConfigurationLoader {
                         "notices",
                         List.of()));
         ConfigurationRules.check(configuration, findings);
+        LikelyMistakes.warn(configuration, findings);
         findings.throwIfAny();
         return configuration.with(findings.notices());
     }
