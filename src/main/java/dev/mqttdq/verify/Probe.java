@@ -115,6 +115,9 @@ final class Probe {
 
     /** Acknowledged messages are missing. Publishing directly shows whether the broker denies writing or reading the topic. */
     private Verification diagnose(ProbeConnection observer) {
+        if (bridge.remote().servers().size() > 1 && tally.delivered() == 0) {
+            return unverified("the bridge may be connected to a fallback server");
+        }
         Optional<String> refusal;
         try {
             refusal = observer.publish(control, deadline.hasPassed() ? grace() : deadline);

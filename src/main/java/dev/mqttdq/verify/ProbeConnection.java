@@ -50,7 +50,7 @@ final class ProbeConnection implements AutoCloseable {
         if (broker.access().proxy() != null) {
             throw new IOException("the probe does not support proxies");
         }
-        if (broker.connections() > 0 || broker.profile() == Profile.AZURE_IOT_HUB) {
+        if (broker.connections() > 0 || broker.link().clientid() != null || broker.profile() == Profile.AZURE_IOT_HUB) {
             throw new IOException("the number of connections is limited, so the probe could displace the bridge");
         }
         try {

@@ -1,0 +1,78 @@
+package dev.mqttdq.cli;
+
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+@Command(
+        name = "verify",
+        description = "Send test messages through a running bridge and check their arrival.",
+        exitCodeListHeading = "%nExit codes:%n",
+        exitCodeList = {"0:Verified", "1:Failed", "3:Acknowledged, not verified"})
+final class VerifyCommand implements Callable<Integer> {
+
+    private final Terminal terminal;
+
+    @Parameters(index = "0", paramLabel = "BRIDGE", description = "Name of the bridge.")
+    String bridge = "";
+
+    @Parameters(
+            index = "1",
+            paramLabel = "TOPIC",
+            description = "Source topic. Its other subscribers get the messages too.")
+    String topic = "";
+
+    @Option(names = "--count", paramLabel = "N", description = "Number of messages (default: 5).")
+    int count = 5;
+
+    @Option(names = "--timeout", paramLabel = "SECONDS", description = "At most 45 (default: 15).")
+    int timeout = 15;
+
+    @Option(names = "--no-observe", description = "Open no additional connection to the destination.")
+    boolean unobserved;
+
+    @Option(names = "--json", description = "Print JSON.")
+    boolean json;
+
+    @Mixin
+    ServiceClient.Address address = new ServiceClient.Address();
+
+    VerifyCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() {
+        String path = "/bridges/" + ServiceClient.encode(bridge) + "/verify?topic=" + ServiceClient.encode(topic)
+                + "&count=" + count + "&timeout_s=" + timeout + "&observe=" + !unobserved;
+        JsonNode result = address.client(terminal).post(ServiceClient.BRIDGE_API + path, "");
+        return switch (result.path("outcome").asString()) {
+            case "verified" -> print(result, "Verified", CommandLine.OK);
+            case "acknowledged_not_verified" -> print(result, "Acknowledged, not verified", CommandLine.REMAINS);
+            default -> print(result, "Failed", CommandLine.INVALID);
+        };
+    }
+
+    private int print(JsonNode result, String outcome, int exitCode) {
+        if (json) {
+            terminal.out().println(result.toPrettyString());
+            return exitCode;
+        }
+        terminal.out()
+                .println(outcome + ": " + topic + " -> "
+                        + result.path("remote_topic").asString());
+        terminal.table(
+                List.of("SENT", "DELIVERED", "MISSING", "DUPLICATES", "MEDIAN MS", "MAX MS"),
+                Stream.of(StatusCommand.cells(
+                        result, "sent", "delivered", "missing", "duplicates", "median_latency_ms", "max_latency_ms")));
+        if (result.hasNonNull("reason")) {
+            terminal.out().println(result.get("reason").asString());
+        }
+        return exitCode;
+    }
+}
