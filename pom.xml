@@ -38,7 +38,7 @@
     <!-- Each JVM lives for minutes, and shares two processors with others: the second compiler costs more than it saves. -->
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
     <excludedGroups>system</excludedGroups>
-    <artemis.version>2.40.0</artemis.version>
+    <test-artemis.version>2.40.0</test-artemis.version>
     <hivemq-ce.version>2025.5</hivemq-ce.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <archunit.version>1.5.1</archunit.version>
@@ -529,7 +529,7 @@
                   <goal>unpack</goal>
                 </goals>
                 <configuration>
-                  <artifact>org.apache.activemq:apache-artemis:${artemis.version}:tar.gz:bin</artifact>
+                  <artifact>org.apache.activemq:apache-artemis:${test-artemis.version}:tar.gz:bin</artifact>
                   <outputDirectory>${project.build.directory}</outputDirectory>
                 </configuration>
               </execution>
