@@ -1,5 +1,15 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.message.MessageProperties;
+import java.util.concurrent.CopyOnWriteArrayList;
+import dev.mqttdq.egress.DeadLetters;
+import dev.mqttdq.egress.DeadLetter;
+import dev.mqttdq.queues.Instances.Destination;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.message.BridgeMessage;
+import java.util.stream.Stream;
+import org.springframework.util.FileSystemUtils;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
@@ -59,7 +69,15 @@ class QueueManagerTest {
         private final List<Runnable> followers = new ArrayList<>();
         private volatile Set<String> names = Set.of();
 
-        void have(String... queues) {
+        private final List<DeadLetter> received = new CopyOnWriteArrayList<>();
+
+@Override
+public CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters) {
+received.addAll(letters);
+return CompletableFuture.completedFuture(letters.stream().map(letter -> !letter.detail().equals("rejected")).toList());
+}
+
+void have(String... queues) {
             names = Set.of(queues);
             followers.forEach(Runnable::run);
         }
@@ -164,7 +182,28 @@ class QueueManagerTest {
         awaitDraining("b");
     }
 
-    private void awaitDraining(String... queues) {
+    @Test
+void transfersDeadLettersThatAnEarlierReleaseLeftBehindAndKeepsRejectedOnes() throws IOException {
+write("declare.a.topic_filter = a");
+configurations.reload().join();
+manager.start();
+await().until(() -> manager.all().values().stream().anyMatch(queue -> queue.deadLetters() != null));
+BridgeMessage message = new BridgeMessage("a", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+manager.putDeadLetters("a", Destination.DEAD_LETTERS, Stream.of("rejected", "accepted").map(detail -> new DeadLetter(message, DropReason.MAX_DELIVERIES, 1, detail, 0)).toList());
+String id = manager.queues().get(0).definition().id();
+manager.stop();
+configurations.close();
+assertThat(FileSystemUtils.deleteRecursively(directory.resolve("data/message_queues/" + id))).isTrue();
+instances.have("a");
+
+makeManager();
+manager.start();
+
+await().until(() -> instances.received.size() == 2);
+await().untilAsserted(() -> assertThat(manager.kept("a").deadLetters().messages().find(any -> true, 10, null).found()).map(found -> DeadLetters.letter(found.stored()).detail()).containsExactly("rejected"));
+}
+
+private void awaitDraining(String... queues) {
         await().atMost(Duration.ofSeconds(60))
                 .untilAsserted(() ->
                         assertThat(manager.remains()).extracting(Remains::name).containsExactlyInAnyOrder(queues));
