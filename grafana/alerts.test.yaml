@@ -539,3 +539,21 @@ tests:
               summary: The queue listener of b has reached its connection limit
               description: Find the source of the connections, or add an instance.
               runbook: docs/operations/alerts.md#mqttdqlistenerfull
+
+  - name: a canary alerts after failing for 15 minutes, and not if it is only unverified
+    interval: 1m
+    input_series:
+      - series: mqtt_dq_canary_outcome{bridge="up", outcome="failed"}
+        values: 1x20
+      - series: mqtt_dq_canary_outcome{bridge="other", outcome="acknowledged_not_verified"}
+        values: 1x20
+    alert_rule_test:
+      - {eval_time: 10m, alertname: MqttDqCanaryFailed}
+      - eval_time: 16m
+        alertname: MqttDqCanaryFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, bridge: up, outcome: failed}
+            exp_annotations:
+              summary: Canary messages through bridge up do not arrive
+              description: Run mqtt-dq verify with this bridge and topic to see the cause.
+              runbook: docs/operations/alerts.md#mqttdqcanaryfailed

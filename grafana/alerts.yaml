@@ -141,6 +141,16 @@ groups:
           description: Inspect them in the web UI, fix the cause, then resend or delete them.
           runbook: docs/operations/alerts.md#mqttdqdeadletters
 
+      - alert: MqttDqCanaryFailed
+        expr: mqtt_dq_canary_outcome{outcome="failed"} == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Canary messages through bridge {{ $labels.bridge }} do not arrive
+          description: Run mqtt-dq verify with this bridge and topic to see the cause.
+          runbook: docs/operations/alerts.md#mqttdqcanaryfailed
+
       - alert: MqttDqConfigRejected
         expr: mqtt_dq_config_rejected == 1
         for: 1m

@@ -38,7 +38,7 @@ async function makesTheFirstBridge() {
   await look('remote-and-bridge');
   await reach(button('Create bridge and send a test message'));
   await page.keyboard.press('Enter');
-  await page.getByRole('heading', {name: 'The remote acknowledged the message'}).waitFor();
+  await page.getByRole('heading', {name: 'The message has arrived'}).waitFor();
   await page.getByText('cloud accepted it as devices/test').waitFor();
   await look('message');
   const saved = (await (await page.request.get(`${api}/config`)).json()).bridges['to-cloud'];

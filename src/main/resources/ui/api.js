@@ -111,6 +111,7 @@ export const audit = () => call('GET', 'audit');
 /** Sends a message through a bridge. */
 export const testBridge = (bridge, topic) => call('POST', `bridges/${at(bridge)}/test?topic=${at(topic)}`);
 /** Of a configuration that may not be saved yet. */
+export const verifyBridge = (bridge, topic) => call('POST', `bridges/${at(bridge)}/verify?count=1&topic=${at(topic)}`);
 export const testRemote = (remote, configuration, topic) =>
   call('POST', `remotes/${at(remote)}/test${topic ? `?topic=${at(topic)}` : ''}`, json(configuration));
 export const preview = (configuration, tag) => put('?dry_run=true', configuration, tag);

@@ -15,6 +15,8 @@ const START = {
 /** Sites that share a client ID disconnect each other. Short enough for MQTT 3.1.1's 23 characters, also in a cluster. */
 const CLIENT_ID_PREFIX = `dq-${crypto.getRandomValues(new Uint32Array(1))[0].toString(16)}-`;
 
+const OUTCOMES = {verified: 'The message has arrived', acknowledged_not_verified: 'Acknowledged, not verified', failed: 'Verification failed'};
+
 const SOURCE = [
   ['local_server', 'Local address', 'Defaults to localhost:1883'],
   ['local_username', 'Local user name', 'Leave empty for anonymous access'],
@@ -57,6 +59,7 @@ function filled(tree, {remote, server, username, password, tls, bridge, filter_t
   }
   return withItem(next, 'bridges', bridge, {
     remote, filter_topic: filter_topic || 'mqtt-dq/test', remote_topic, proto_ver: version, clientid_prefix: CLIENT_ID_PREFIX,
+    max_inflight: 'auto',
   });
 }
 
@@ -175,7 +178,9 @@ bridges {
 export function FirstMessage({name, bridge}) {
   const [result, run] = useTrial(async () => {
     const {bridge: {filter_topic: filters}} = await api.settings(name);
-    return api.testBridge(name, topicFor(filters));
+    const traced = await api.testBridge(name, topicFor(filters));
+    // An acknowledgement is no proof: an MQTT 3.1.1 broker also acknowledges messages that its ACL discards.
+    return traced.ok ? {...traced, ...await api.verifyBridge(name, topicFor(filters))} : traced;
   });
   const now = bridge && state(bridge);
   const ready = now === 'ok';
@@ -187,12 +192,13 @@ export function FirstMessage({name, bridge}) {
   const concern = bridge && !result && ofBridge(bridge);
   return html`
     <section class="card first arrival">
-      <h1 tabindex="-1">${result?.ok ? 'The remote acknowledged the message' : result && !result.running ? 'The message has not been delivered yet' : 'Test message'}</h1>
+      <h1 tabindex="-1">${result?.ok ? OUTCOMES[result.outcome] : result && !result.running ? 'The message has not been delivered yet' : 'Test message'}</h1>
       ${!result && !concern && html`<p class="muted" role="status">${name} is connecting …</p>`}
       ${concern && html`
         <div class="reason ${concern.tone}" role="status"><${Trouble} concern=${concern} /></div>
         <p class="muted">The test message will be sent once this is fixed.</p>`}
       <${Steps} result=${result} brief />
+      ${result?.reason && html`<p class="reason partial" role="status">${result.reason}</p>`}
       <div class="actions">
         ${concern && html`<a class="button" href=${`#/config/remotes/${bridge.remote}`}>Edit remote</a>`}
         ${result && html`<button disabled=${result.running} onClick=${run}>Send another</button>`}

@@ -61,7 +61,7 @@ function Lines({described, value, change}) {
 
 /** A number is one as soon as it looks like one; what else is typed is for the service to refuse. */
 function Text({described, spec, value, change, fallback}) {
-  const read = text => spec.type === 'integer' && /^-?\d{1,10}$/.test(text.trim()) ? Number(text) : text;
+  const read = text => [spec.type].flat()[0] === 'integer' && /^-?\d{1,10}$/.test(text.trim()) ? Number(text) : text;
   return html`
     <input ...${described} type="text" inputmode=${spec.type === 'integer' ? 'numeric' : 'text'} autocomplete="off"
            autocapitalize="off" spellcheck=${false} value=${value ?? ''} placeholder=${fallback}

@@ -34,7 +34,7 @@ import picocli.CommandLine.ScopeType;
             "0:Success",
             "1:Invalid input, or the operation failed",
             "2:Invalid command line",
-            "3:Messages remain after drain, or the status is degraded",
+            "3:Incomplete drain, degraded status or unverified delivery",
             "4:The service is unreachable, or authentication failed"
         })
 public final class CommandLine {
@@ -89,7 +89,7 @@ public final class CommandLine {
                 .addSubcommand(new HashCommand(terminal))
                 .addSubcommand(new StatusCommand(terminal))
                 .addSubcommand(new MessagesCommand(terminal))
-                .addSubcommand(new DrainCommand(terminal))
+                .addSubcommand(new VerifyCommand(terminal)).addSubcommand(new DrainCommand(terminal))
 
                 // A topic can start with "@" or "-".
                 .setExpandAtFiles(false)

@@ -1,5 +1,7 @@
 package dev.mqttdq.api;
 
+import dev.mqttdq.verify.Verifier;
+import dev.mqttdq.verify.Verification;
 import dev.mqttdq.bridge.BridgeSnapshot;
 import dev.mqttdq.cluster.LocalNode;
 import dev.mqttdq.cluster.PeerAccess;
@@ -112,4 +114,9 @@ class ApiTestApplication {
     LongSupplier nanoTime() {
         return System::nanoTime;
     }
+
+@Bean
+Verifier verifier() {
+return request -> new Verification(request.bridge(), request.topic(), "fwd/" + request.topic(), Verification.Outcome.VERIFIED, null, request.count(), request.count(), 0, 0, 3L, 5L);
+}
 }

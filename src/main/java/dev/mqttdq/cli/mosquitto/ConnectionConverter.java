@@ -79,18 +79,20 @@ final class ConnectionConverter {
     private void convertAddress() {
         Directive directive =
                 use("address").orElseThrow(() -> connection.header().invalid("missing address"));
-        String address = directive.words().get(0);
-        // As in mosquitto, the port follows the last colon, and defaults to 1883 even with TLS.
-        int colon = address.endsWith("]") ? -1 : address.lastIndexOf(':');
-        String host = colon < 0 ? address : address.substring(0, colon);
-        remote.put(
-                "server",
-                (host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host)
-                        + (colon < 0 ? ":1883" : address.substring(colon)));
-        if (directive.words().size() > 1) {
-            remote.comment(directive.describe("WARNING: only the first address is used; use DNS for failover"));
-        }
-    }
+        List<String> addresses = directive.words().stream().map(ConnectionConverter::server).toList();
+remote.put("server", addresses.get(0));
+if (addresses.size() > 1) {
+remote.put("fallback_servers", addresses.subList(1, addresses.size()));
+if (rules.stream().anyMatch(rule -> !rule.outgoing())) { remote.comment(directive.describe("WARNING: only the first address is used for incoming topics")); }
+}
+}
+
+/** As in mosquitto, the port follows the last colon, and defaults to 1883 even with TLS. */
+private static String server(String address) {
+int colon = address.endsWith("]") ? -1 : address.lastIndexOf(':');
+String host = colon < 0 ? address : address.substring(0, colon);
+return (host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host) + (colon < 0 ? ":1883" : address.substring(colon));
+}
 
     private void convertTls() {
         boolean systemCertificates =
@@ -152,7 +154,8 @@ final class ConnectionConverter {
                             : use("bridge_protocol_version")
                                     .map(ConnectionConverter::version)
                                     .orElse("v4"));
-            bridge.put("clientid_prefix", clientId + suffix + "-");
+            bridge.put("max_inflight", "auto");
+bridge.put("clientid_prefix", clientId + suffix + "-");
             use("keepalive_interval").ifPresent(option -> bridge.put("keepalive_s", option.number(0)));
             use("bridge_outgoing_retain")
                     .filter(option -> !option.isTrue())

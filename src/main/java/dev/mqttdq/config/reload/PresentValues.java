@@ -105,7 +105,7 @@ final class PresentValues {
                     broker.isLocal() ? inForce.local() : inForce.remotes().get(broker.name());
             boolean stays = old != null
                     && old.broker().equals(broker.broker())
-                    && old.ssl().equals(broker.ssl())
+                    && Objects.equals(old.link().fallbackServers(), broker.link().fallbackServers()) && old.ssl().equals(broker.ssl())
                     && old.access().equals(broker.access());
             AccessSettings access = broker.access();
             if (!stays && (access.passwordFile() != null || access.usernameFile() != null)) {
@@ -118,7 +118,7 @@ final class PresentValues {
                 findings.refuse(
                         path + ".password",
                         password.equals(passwordIn(wanted, broker, variables))
-                                ? "must be entered again when server, ssl, transport or proxy changes"
+                                ? "must be entered again when server, fallback_servers, ssl, transport or proxy changes"
                                 : "is set outside the configuration file; change server and ssl in the same place");
             }
         });
