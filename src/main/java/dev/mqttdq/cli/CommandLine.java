@@ -89,7 +89,8 @@ public final class CommandLine {
                 .addSubcommand(new HashCommand(terminal))
                 .addSubcommand(new StatusCommand(terminal))
                 .addSubcommand(new MessagesCommand(terminal))
-                .addSubcommand(new VerifyCommand(terminal)).addSubcommand(new DrainCommand(terminal))
+                .addSubcommand(new VerifyCommand(terminal))
+                .addSubcommand(new DrainCommand(terminal))
 
                 // A topic can start with "@" or "-".
                 .setExpandAtFiles(false)

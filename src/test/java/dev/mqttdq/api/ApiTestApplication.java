@@ -1,7 +1,5 @@
 package dev.mqttdq.api;
 
-import dev.mqttdq.verify.Verifier;
-import dev.mqttdq.verify.Verification;
 import dev.mqttdq.bridge.BridgeSnapshot;
 import dev.mqttdq.cluster.LocalNode;
 import dev.mqttdq.cluster.PeerAccess;
@@ -14,6 +12,8 @@ import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.MessageClock;
 import dev.mqttdq.store.disk.DiskCatalog;
 import dev.mqttdq.testkit.OneInstance;
+import dev.mqttdq.verify.Verification;
+import dev.mqttdq.verify.Verifier;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -115,8 +115,19 @@ class ApiTestApplication {
         return System::nanoTime;
     }
 
-@Bean
-Verifier verifier() {
-return request -> new Verification(request.bridge(), request.topic(), "fwd/" + request.topic(), Verification.Outcome.VERIFIED, null, request.count(), request.count(), 0, 0, 3L, 5L);
-}
+    @Bean
+    Verifier verifier() {
+        return request -> new Verification(
+                request.bridge(),
+                request.topic(),
+                "fwd/" + request.topic(),
+                Verification.Outcome.VERIFIED,
+                null,
+                request.count(),
+                request.count(),
+                0,
+                0,
+                3L,
+                5L);
+    }
 }

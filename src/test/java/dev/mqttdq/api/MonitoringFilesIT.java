@@ -33,7 +33,10 @@ class MonitoringFilesIT {
     static void scrapeService(@TempDir Path data) throws Exception {
         Path bridges = Files.createDirectories(data.resolve("emqx_bridge_mqtt_dq"));
         Files.createFile(bridges.resolve("no-directory"));
-        String[] another = { "--mqtt-dq.canary.topics=devices/canary", "--mqtt-dq.canary.interval_s=1", "--mqtt-dq.canary.timeout_s=1",
+        String[] another = {
+            "--mqtt-dq.canary.topics=devices/canary",
+            "--mqtt-dq.canary.interval_s=1",
+            "--mqtt-dq.canary.timeout_s=1",
             "--mqtt-dq.bridges.no-directory.remote=cloud",
             "--mqtt-dq.bridges.no-directory.filter_topic=a",
             "--mqtt-dq.bridges.no-directory.remote_topic=fwd/a"
@@ -45,7 +48,8 @@ class MonitoringFilesIT {
                         service.refreshMeters();
                         scrape =
                                 service.management().get("/actuator/prometheus").body();
-                        return scrape.contains("mqtt_dq_canary_outcome{") && scrape.contains(
+                        return scrape.contains("mqtt_dq_canary_outcome{")
+                                && scrape.contains(
                                         "emqx_bridge_mqtt_dq_bridge_status{bridge=\"to-cloud\",status=\"disconnected\"} 1")
                                 && scrape.contains(
                                         "emqx_bridge_mqtt_dq_bridge_status{bridge=\"no-directory\",status=\"error\"} 1");

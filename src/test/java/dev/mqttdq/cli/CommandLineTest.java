@@ -141,7 +141,8 @@ class CommandLineTest {
                         "filter_topic = [\"devices/#\", \"alarms/#\"]",
                         "c.conf:10: notifications false: see notify.at",
                         "c.conf:11: topic devices/# out 1 \"\" site7/: forwarded with up to QoS 2",
-                        "strip_prefix = \"odd-y/\"", "fallback_servers = [\"c.example.com:1884\"]",
+                        "strip_prefix = \"odd-y/\"",
+                        "fallback_servers = [\"c.example.com:1884\"]",
                         "b.conf:7: address b.example.com c.example.com:1884: WARNING: only the first address",
                         "b.conf:10: bridge_protocol_version mqttv311: WARNING: bidirectional topics need MQTT 5")
                 .doesNotContain("password a \"b\"");

@@ -177,7 +177,7 @@ class ConfigurationProblemsTest {
                 "receive_maximum = 65536",
                 "subscribe_qos = 3",
                 "retain_handling = 3",
-                "session_expiry_s = 0",
+                "session_expiry_s = -1",
                 "keepalive_s = -1",
                 "remote = r",
             })

@@ -54,7 +54,8 @@ class TutorialsIT {
             assertThat(shell.run(steps.get(4))).isEqualTo(page.blocks("text").get(0));
             assertThat(shell.run(String.join(
                             "", withFreePorts("docs/reference/cli.md").blocks("sh"))))
-                    .contains("is valid", "{bcrypt}", "Status: ok", "Exported 0", "Resent 0", "Verified: devices/verify");
+                    .contains(
+                            "is valid", "{bcrypt}", "Status: ok", "Exported 0", "Resent 0", "Verified: devices/verify");
         }
     }
 

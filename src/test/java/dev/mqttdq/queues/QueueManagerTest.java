@@ -1,15 +1,5 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.message.MessageProperties;
-import java.util.concurrent.CopyOnWriteArrayList;
-import dev.mqttdq.egress.DeadLetters;
-import dev.mqttdq.egress.DeadLetter;
-import dev.mqttdq.queues.Instances.Destination;
-import dev.mqttdq.message.Qos;
-import dev.mqttdq.store.DropReason;
-import dev.mqttdq.message.BridgeMessage;
-import java.util.stream.Stream;
-import org.springframework.util.FileSystemUtils;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
@@ -17,10 +7,17 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.egress.DeadLetter;
+import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.queues.Instances.Destination;
+import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.Engine;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.disk.DiskCatalog;
@@ -38,6 +35,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.integration.config.EnableIntegration;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
+import org.springframework.util.FileSystemUtils;
 
 /** Queues without brokers. */
 class QueueManagerTest {
@@ -71,13 +71,16 @@ class QueueManagerTest {
 
         private final List<DeadLetter> received = new CopyOnWriteArrayList<>();
 
-@Override
-public CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters) {
-received.addAll(letters);
-return CompletableFuture.completedFuture(letters.stream().map(letter -> !letter.detail().equals("rejected")).toList());
-}
+        @Override
+        public CompletableFuture<List<Boolean>> putDeadLetters(
+                String queue, Destination destination, List<DeadLetter> letters) {
+            received.addAll(letters);
+            return CompletableFuture.completedFuture(letters.stream()
+                    .map(letter -> !letter.detail().equals("rejected"))
+                    .toList());
+        }
 
-void have(String... queues) {
+        void have(String... queues) {
             names = Set.of(queues);
             followers.forEach(Runnable::run);
         }
@@ -183,27 +186,40 @@ void have(String... queues) {
     }
 
     @Test
-void transfersDeadLettersThatAnEarlierReleaseLeftBehindAndKeepsRejectedOnes() throws IOException {
-write("declare.a.topic_filter = a");
-configurations.reload().join();
-manager.start();
-await().until(() -> manager.all().values().stream().anyMatch(queue -> queue.deadLetters() != null));
-BridgeMessage message = new BridgeMessage("a", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
-manager.putDeadLetters("a", Destination.DEAD_LETTERS, Stream.of("rejected", "accepted").map(detail -> new DeadLetter(message, DropReason.MAX_DELIVERIES, 1, detail, 0)).toList());
-String id = manager.queues().get(0).definition().id();
-manager.stop();
-configurations.close();
-assertThat(FileSystemUtils.deleteRecursively(directory.resolve("data/message_queues/" + id))).isTrue();
-instances.have("a");
+    void transfersDeadLettersThatAnEarlierReleaseLeftBehindAndKeepsRejectedOnes() throws IOException {
+        write("declare.a.topic_filter = a");
+        configurations.reload().join();
+        manager.start();
+        await().until(() -> manager.all().values().stream().anyMatch(queue -> queue.deadLetters() != null));
+        BridgeMessage message =
+                new BridgeMessage("a", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+        manager.putDeadLetters(
+                "a",
+                Destination.DEAD_LETTERS,
+                Stream.of("rejected", "accepted")
+                        .map(detail -> new DeadLetter(message, DropReason.MAX_DELIVERIES, 1, detail, 0))
+                        .toList());
+        String id = manager.queues().get(0).definition().id();
+        manager.stop();
+        configurations.close();
+        assertThat(FileSystemUtils.deleteRecursively(directory.resolve("data/message_queues/" + id)))
+                .isTrue();
+        instances.have("a");
 
-makeManager();
-manager.start();
+        makeManager();
+        manager.start();
 
-await().until(() -> instances.received.size() == 2);
-await().untilAsserted(() -> assertThat(manager.kept("a").deadLetters().messages().find(any -> true, 10, null).found()).map(found -> DeadLetters.letter(found.stored()).detail()).containsExactly("rejected"));
-}
+        await().until(() -> instances.received.size() == 2);
+        await().untilAsserted(() -> assertThat(manager.kept("a")
+                        .deadLetters()
+                        .messages()
+                        .find(any -> true, 10, null)
+                        .found())
+                .map(found -> DeadLetters.letter(found.stored()).detail())
+                .containsExactly("rejected"));
+    }
 
-private void awaitDraining(String... queues) {
+    private void awaitDraining(String... queues) {
         await().atMost(Duration.ofSeconds(60))
                 .untilAsserted(() ->
                         assertThat(manager.remains()).extracting(Remains::name).containsExactlyInAnyOrder(queues));

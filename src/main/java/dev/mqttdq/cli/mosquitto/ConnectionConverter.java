@@ -67,7 +67,8 @@ final class ConnectionConverter {
                     sections.add(bridge(
                             (mapping.outgoing() ? "-out" : "-in") + (number == 1 ? "" : "-" + number), mapping, group));
                 });
-        if (counts.getOrDefault(true, 0) > 1) {
+        boolean exactId = convertClientId(counts.getOrDefault(false, 0));
+        if (!exactId && counts.getOrDefault(true, 0) > 1) {
             remote.put("connections", 1);
         }
         connection.options().stream()
@@ -76,23 +77,53 @@ final class ConnectionConverter {
         return sections;
     }
 
+    /** Returns whether the ID is kept exactly, which needs a single connection to a single address. */
+    private boolean convertClientId(int incomingBridges) {
+        Optional<Directive> id = connection.last("remote_clientid");
+        String version = connection
+                .last("bridge_protocol_version")
+                .map(ConnectionConverter::version)
+                .orElse("v4");
+        if (id.isEmpty()
+                || incomingBridges > 1
+                || version.equals("v3")
+                || use("address").orElseThrow().words().size() > 1) {
+            return false;
+        }
+        copyText("remote_clientid", "clientid");
+        remote.comment(
+                id.get().describe("WARNING: stop mosquitto's bridge first, or the two will disconnect each other"));
+        use("keepalive_interval").ifPresent(option -> remote.put("keepalive_s", option.number(0)));
+        if (incomingBridges == 0) {
+            remote.put("proto_ver", version);
+            remote.put("session_expiry_s", 0);
+        } else if (rules.stream().anyMatch(rule -> rule.outgoing() && rule.qos() == 2)) {
+            remote.comment("With clientid, QoS 2 is published as QoS 1 unless session_expiry_s is 0.");
+        }
+        return true;
+    }
+
     private void convertAddress() {
         Directive directive =
                 use("address").orElseThrow(() -> connection.header().invalid("missing address"));
-        List<String> addresses = directive.words().stream().map(ConnectionConverter::server).toList();
-remote.put("server", addresses.get(0));
-if (addresses.size() > 1) {
-remote.put("fallback_servers", addresses.subList(1, addresses.size()));
-if (rules.stream().anyMatch(rule -> !rule.outgoing())) { remote.comment(directive.describe("WARNING: only the first address is used for incoming topics")); }
-}
-}
+        List<String> addresses =
+                directive.words().stream().map(ConnectionConverter::server).toList();
+        remote.put("server", addresses.get(0));
+        if (addresses.size() > 1) {
+            remote.put("fallback_servers", addresses.subList(1, addresses.size()));
+            if (rules.stream().anyMatch(rule -> !rule.outgoing())) {
+                remote.comment(directive.describe("WARNING: only the first address is used for incoming topics"));
+            }
+        }
+    }
 
-/** As in mosquitto, the port follows the last colon, and defaults to 1883 even with TLS. */
-private static String server(String address) {
-int colon = address.endsWith("]") ? -1 : address.lastIndexOf(':');
-String host = colon < 0 ? address : address.substring(0, colon);
-return (host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host) + (colon < 0 ? ":1883" : address.substring(colon));
-}
+    /** As in mosquitto, the port follows the last colon, and defaults to 1883 even with TLS. */
+    private static String server(String address) {
+        int colon = address.endsWith("]") ? -1 : address.lastIndexOf(':');
+        String host = colon < 0 ? address : address.substring(0, colon);
+        return (host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host)
+                + (colon < 0 ? ":1883" : address.substring(colon));
+    }
 
     private void convertTls() {
         boolean systemCertificates =
@@ -133,14 +164,8 @@ return (host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host) +
                 });
         use("keepalive_interval").ifPresent(option -> remote.put("keepalive_s", option.number(0)));
         use("bridge_receive_maximum").ifPresent(option -> remote.put("receive_maximum", option.number(0)));
-        use("bridge_session_expiry_interval")
-                .ifPresent(option -> remote.put("session_expiry_s", Math.max(1, option.number(0))));
-        use("cleansession").filter(Directive::isTrue).ifPresent(option -> {
-            remote.put("session_expiry_s", 1);
-            remote.comment(
-                    option.describe(
-                            "WARNING: with MQTT 5 the remote session expires after 1 s offline; with 3.1.1 it persists. Outgoing messages are always queued"));
-        });
+        use("bridge_session_expiry_interval").ifPresent(option -> remote.put("session_expiry_s", option.number(0)));
+        use("cleansession").filter(Directive::isTrue).ifPresent(option -> remote.put("session_expiry_s", 0));
     }
 
     private HoconSection bridge(String suffix, Mapping mapping, List<TopicRule> group) {
@@ -155,11 +180,13 @@ return (host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host) +
                                     .map(ConnectionConverter::version)
                                     .orElse("v4"));
             bridge.put("max_inflight", "auto");
-bridge.put("clientid_prefix", clientId + suffix + "-");
+            bridge.put("clientid_prefix", clientId + suffix + "-");
             use("keepalive_interval").ifPresent(option -> bridge.put("keepalive_s", option.number(0)));
-            use("bridge_outgoing_retain")
-                    .filter(option -> !option.isTrue())
-                    .ifPresent(option -> bridge.put("remote_retain", false));
+            if (use("bridge_outgoing_retain").map(Directive::isTrue).orElse(true)) {
+                bridge.put("restore_retained", true);
+            } else {
+                bridge.put("remote_retain", false);
+            }
         } else {
             bridge.put("source", name);
             bridge.put("remote", "local");
@@ -216,7 +243,7 @@ bridge.put("clientid_prefix", clientId + suffix + "-");
     private static String difference(String option) {
         return switch (option) {
             case "remote_clientid" ->
-                "WARNING: used as a prefix; a broker that requires this exact client ID will reject the connections";
+                "WARNING: used as a prefix; an exact clientid needs one address, MQTT 3.1.1 or 5, and at most one incoming bridge";
             case "cleansession", "local_cleansession" -> "outgoing messages are always queued on disk";
             case "local_clientid" -> "replaced by local.clientid_prefix and the bridge name";
             case "notifications", "notifications_local_only", "notification_topic" ->

@@ -105,7 +105,9 @@ final class PresentValues {
                     broker.isLocal() ? inForce.local() : inForce.remotes().get(broker.name());
             boolean stays = old != null
                     && old.broker().equals(broker.broker())
-                    && Objects.equals(old.link().fallbackServers(), broker.link().fallbackServers()) && old.ssl().equals(broker.ssl())
+                    && Objects.equals(
+                            old.link().fallbackServers(), broker.link().fallbackServers())
+                    && old.ssl().equals(broker.ssl())
                     && old.access().equals(broker.access());
             AccessSettings access = broker.access();
             if (!stays && (access.passwordFile() != null || access.usernameFile() != null)) {

@@ -115,7 +115,7 @@ class MosquittoImportTest {
         assertThat(remote.keepalive()).hasSeconds(20);
         assertThat(remote.password().value()).isEqualTo("a #b");
         assertThat(remote.server()).isEqualTo("[::1]:1999");
-        assertThat(remote("topic a in 1;cleansession true").sessionExpiry()).hasSeconds(1);
+        assertThat(remote("topic a in 1;cleansession true").sessionExpiry()).isZero();
     }
 
     @ParameterizedTest
@@ -141,5 +141,23 @@ class MosquittoImportTest {
         assertThatThrownBy(() -> convert("include_dir absent.d"))
                 .hasMessageStartingWith("m.conf:1: include_dir absent.d")
                 .hasMessageEndingWith("does not exist");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"topic a out 1", "topic a out 1;topic b in 1", "topic a both 1", "topic a/# out 1 x/;topic b out"
+            })
+    void keepsAnExactClientId(String topics) throws IOException {
+        assertThat(remote("remote_clientid pump-17;" + topics).link().clientid())
+                .isEqualTo("pump-17");
+        assertThat(convert(BRIDGE + topics)).contains("restore_retained = true");
+    }
+
+    @Test
+    void warnsIfOneConnectionIsNotEnough() throws IOException {
+        String options = "remote_clientid pump-17;topic a/# in 1 x/;topic b/# in 1 y/";
+
+        assertThat(remote(options).link().clientid()).isNull();
+        assertThat(convert(BRIDGE + options)).contains("WARNING: used as a prefix");
     }
 }

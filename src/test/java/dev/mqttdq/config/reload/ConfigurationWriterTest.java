@@ -152,13 +152,16 @@ class ConfigurationWriterTest {
     }
 
     @Test
-void aFallbackServerDoesNotReceiveAMaskedPassword() {
-Fixture fixture = start("c.conf", "remotes.r { server = h, username = u, password = p }");
+    void aFallbackServerDoesNotReceiveAMaskedPassword() {
+        Fixture fixture = start("c.conf", "remotes.r { server = h, username = u, password = p }");
 
-assertThatThrownBy(() -> fixture.writer.write("remotes.r { server = h, fallback_servers = [\"other:1\"], username = u, password = \"******\" }", Optional.empty())).hasMessageContaining("remotes.r.password: must be entered again");
-}
+        assertThatThrownBy(() -> fixture.writer.write(
+                        "remotes.r { server = h, fallback_servers = [\"other:1\"], username = u, password = \"******\" }",
+                        Optional.empty()))
+                .hasMessageContaining("remotes.r.password: must be entered again");
+    }
 
-@Test
+    @Test
     void anEditDoesNotSpreadThroughASubstitution() {
         Fixture fixture = start("c.conf", "# kept\nremotes.a.server = one\nremotes.b.server = ${remotes.a.server}\n");
 
