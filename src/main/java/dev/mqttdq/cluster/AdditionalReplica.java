@@ -7,7 +7,6 @@ import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.ScaleDown;
-import io.fabric8.mockwebserver.Context;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

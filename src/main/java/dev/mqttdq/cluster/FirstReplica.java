@@ -3,7 +3,6 @@ package dev.mqttdq.cluster;
 import dev.mqttdq.cluster.ClusterView.FailedNode;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.ServerAddress;
-import io.fabric8.mockwebserver.Context;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
