@@ -77,6 +77,8 @@ class HandwrittenConfigurationTest {
             remotes.r.password = ${?EMQXDQ_PW}        | write "${EMQXDQ_PW}"
             bridges.b.queue.max_age = 3600            | read as 3600 milliseconds
             bridges.b.queue.max_total_bytes = 500     | read as 500 bytes
+            remotes.r.ssl.verify = verify_peer        | remotes.r.ssl.enable is false
+            bridges.b.filter_topic = "spBv1.0/#"      | buffer_pool_size = 1
             """)
     void warnsOfLikelyMistakes(String setting, String warning) throws IOException {
         assertThat(load(setting).notices())
@@ -151,5 +153,11 @@ class HandwrittenConfigurationTest {
                 .stream()
                 .map(Notice::text)
                 .collect(Collectors.joining("\n"));
+    }
+
+    @Test
+    void canaryTopicsHaveNoWildcards() throws IOException {
+        assertThat(load("canary.topics = [a, b]").canary().topics()).containsExactly("a", "b");
+        assertThatThrownBy(() -> load("canary.topics = [\"a/#\"]")).hasMessageContaining("without wildcards");
     }
 }

@@ -51,7 +51,7 @@ class VariablesTest {
     void unsetOneStaysAndIsAnErrorButNoProblem() {
         Configuration loaded = ConfigurationSources.valid(
                         "remote_topic = \"${EMQXDQ_TEMPLATE}\"",
-                        "server = \"${EMQXDQ_SERVER}\", ssl.sni = \"${EMQXDQ_SNI}\", password = \"${EMQXDQ_P}\", username = u")
+                        "server = \"${EMQXDQ_SERVER}\", ssl.enable = true, ssl.verify = verify_peer, ssl.sni = \"${EMQXDQ_SNI}\", password = \"${EMQXDQ_P}\", username = u")
                 .load();
 
         BridgeSettings bridge = loaded.bridges().values().iterator().next();
