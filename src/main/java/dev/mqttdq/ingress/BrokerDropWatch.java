@@ -18,7 +18,7 @@ final class BrokerDropWatch {
     static final String TOPIC = "$SYS/broker/publish/messages/dropped";
 
     private static final Logger log = LoggerFactory.getLogger(BrokerDropWatch.class);
-    private static final Pattern COUNT = Pattern.compile("\\d{1,18}");
+    static final Pattern COUNT = Pattern.compile("\\d{1,18}");
     private static final int SEND_RETAINED = 0;
     private static final int DEFAULT_BROKER_QUEUE = 1_000;
 
@@ -28,15 +28,20 @@ final class BrokerDropWatch {
     private final LocalSubscription subscription;
     private final SourceMonitor monitor;
     private int unconfirmedRequests;
-    private long lastCount = -1;
+    private final DropBaselines baselines;
     private boolean resumed;
+private boolean hasCounter;
 
-    BrokerDropWatch(LocalSubscription subscription, SourceMonitor monitor) {
+    BrokerDropWatch(LocalSubscription subscription, SourceMonitor monitor, DropBaselines baselines) {
+this.baselines = baselines;
         this.subscription = subscription;
         this.monitor = monitor;
     }
 
-    private boolean isEnabled() {
+    /** Whether the broker publishes the counter. */
+boolean hasCounter() { return hasCounter; }
+
+private boolean isEnabled() {
         return subscription.source().watchDrops() && subscription.source().profile() == null;
     }
 
@@ -64,7 +69,9 @@ final class BrokerDropWatch {
         }
         unconfirmedRequests = 0;
         long count = Long.parseLong(text);
-        if (lastCount >= 0) {
+        long lastCount = baselines.get(subscription.targetClientId());
+hasCounter = true;
+if (lastCount != DropBaselines.UNKNOWN) {
             // A lower count means that the broker restarted.
             long dropped = count >= lastCount ? count - lastCount : count;
             monitor.countBrokerDrops(dropped);
@@ -76,7 +83,7 @@ final class BrokerDropWatch {
                     received >= DEFAULT_BROKER_QUEUE,
                     " since it started, possibly while this service was stopped");
         }
-        lastCount = count;
+        baselines.put(subscription.targetClientId(), count);
     }
 
     private void report(long dropped, boolean degraded, String when) {

@@ -115,7 +115,7 @@ public final class IngressAdapter extends MessageProducerSupport {
 
         lastLoop = loop.nanoTime() - LOOP_SHOWN.toNanos();
         copies = new Copies(subscription);
-        dropWatch = new BrokerDropWatch(subscription, monitor);
+        dropWatch = new BrokerDropWatch(subscription, monitor, notes.dropBaselines());
         earlierFilters = new TopicFilters(notes.earlierFilters(subscription).stream()
                 .map(filter -> new TopicFilter(filter.replaceFirst("^\\$share/[^/]+/", "")))
                 .toList());
@@ -375,7 +375,7 @@ public final class IngressAdapter extends MessageProducerSupport {
                 present.oldestSinceNanos().ifPresent(this::warnIfSlow);
             }
             if (isRunning()) {
-                sessions.session().checkForTakeover();
+                sessions.session().check();
                 scan();
             }
         });

@@ -66,7 +66,8 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     private final Network network;
     private final SessionChecks checks;
     private final TakeoverDetector takeovers;
-    private int disconnects;
+    private final ResumedBacklog backlog = new ResumedBacklog();
+private int disconnects;
     private boolean retainedWanted;
     private boolean shareGroupVerified;
 
@@ -139,6 +140,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
 
     void start() {
         started = true;
+backlog.disconnected(messages.arrivals());
         connect();
     }
 
@@ -212,6 +214,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
             return;
         }
         this.connack = connack;
+if (connack.sessionPresent()) { backlog.resumed(); }
         takeovers.connected(loop.nanoTime());
         checks.connected(connack, notes.exists(subscription));
         boolean subscribed = presence == Presence.STAYING
@@ -249,6 +252,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     @Override
     public void disconnected(RemoteException reason) {
         disconnects++;
+backlog.disconnected(messages.arrivals());
         takeovers.disconnected(reason, false, loop.nanoTime());
         checkForTakeover();
         setCurrent(null);
@@ -277,7 +281,14 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
         return disconnects;
     }
 
-    void checkForTakeover() {
+    /** Called once a second. */
+void check() {
+checkForTakeover();
+int limit = backlog.sample(messages.arrivals());
+if (limit > 0 && !messages.dropWatch().hasCounter()) { checks.backlogReached(limit); }
+}
+
+private void checkForTakeover() {
         checks.clientIdConflict(takeovers.conflict(loop.nanoTime()));
     }
 

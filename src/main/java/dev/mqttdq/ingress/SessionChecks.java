@@ -99,4 +99,8 @@ record SessionChecks(LocalSubscription subscription, SourceMonitor monitor) {
                             + SharedSubscriptionProbe.TOPIC_PREFIX + "#");
         }
     }
+
+void backlogReached(int limit) {
+monitor.warn(Kind.BROKER_QUEUE_FULL, true, "%s had queued about %d messages for the disconnected session, a common default limit, and probably dropped the rest".formatted(subscription.source().called(), limit), "Check the broker's log, and raise its queue limit per client");
+}
 }

@@ -20,6 +20,7 @@ public final class SourceMonitor {
         CLIENT_ID_CONFLICT(false),
         SESSION_LOST(true),
         BROKER_DROPS(true),
+BROKER_QUEUE_FULL(true),
         MESSAGE_DISCARDED(true),
         SHARED_SUBSCRIPTION_UNVERIFIED(false),
         HANDOVER_INCOMPLETE(false),

@@ -33,6 +33,8 @@ class BrokerMatrixIT {
     /** Below every broker's default limit for an offline session. */
     private static final int AROUND_KILL = 400;
 
+private static final int ABOVE_OFFLINE_LIMIT = 2_000;
+
     static Stream<Named<Function<Path, TestBroker>>> brokers() {
         return Stream.of(
                 Named.of("mosquitto", BrokerProcess::mosquitto),
@@ -83,7 +85,11 @@ class BrokerMatrixIT {
                 to.publish(AROUND_KILL);
                 try (ServiceProcess service = builder.start().awaitReady()) {
                     assertAllArrive("kill -9", both, service);
-                }
+service.kill(); }
+from.publish(ABOVE_OFFLINE_LIMIT);
+try (ServiceProcess service = builder.start().awaitReady()) {
+await().atMost(Duration.ofSeconds(90)).untilAsserted(() -> assertThat(from.missing() == 0 ? "all arrived" : service.status().bridge("from").reason()).as("%d missing after an overflow at the broker", from.missing()).containsAnyOf("all arrived", "dropped"));
+}
             }
         }
     }

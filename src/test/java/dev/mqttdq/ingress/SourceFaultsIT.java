@@ -13,6 +13,7 @@ import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.disk.DiskCatalog;
+import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.LocalSide;
 import dev.mqttdq.testkit.MemoryQueue;
 import dev.mqttdq.testkit.Mosquitto;
@@ -20,6 +21,7 @@ import dev.mqttdq.testkit.Packet;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Reaction;
 import dev.mqttdq.testkit.ScriptedPeer;
+import dev.mqttdq.testkit.TestBroker;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -316,4 +318,30 @@ class SourceFaultsIT {
             assertThat(side.awaitWarning("client_id_conflict").message()).contains("'local-b'");
         }
     }
+
+@Test
+void reportsDropsThatHappenedWhileTheServiceWasStopped() {
+broker.sessionPresent(true);
+try (LocalSide side = source().setting("watchDrops", true).start(queue).awaitSubscribed()) {
+publish(BrokerDropWatch.TOPIC, "40", 1);
+assertThat(side.awaitWarning("broker_drops").degraded()).isFalse();
+}
+try (LocalSide side = source().setting("watchDrops", true).start(queue).awaitSubscribed()) {
+publish(BrokerDropWatch.TOPIC, "45", 1);
+side.awaitWarning("broker_drops");
+assertThat(side.state().problemOrWarning()).contains("dropped 5 messages");
+}
+}
+
+@Test
+void reportsAnOverflowAtABrokerWithoutADropCounter() {
+try (TestBroker hiveMq = EmbeddedBroker.withDefaultLimits()) {
+hiveMq.start();
+LocalSide.at(hiveMq.port()).start(queue).awaitSubscribed().close();
+Publisher.publishAll(hiveMq, 1_500, 1, "t");
+try (LocalSide side = LocalSide.at(hiveMq.port()).start(queue)) {
+assertThat(side.awaitWarning("broker_queue_full").message()).contains("about 1000 messages");
+}
+}
+}
 }
