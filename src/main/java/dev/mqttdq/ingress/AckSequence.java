@@ -31,6 +31,10 @@ final class AckSequence {
         return connection;
     }
 
+    synchronized int size() {
+        return owed.size();
+    }
+
     synchronized Ticket open(int packetId, Qos qos, long nowNanos) {
         Ticket ticket = new Ticket(packetId, qos, nowNanos);
         owed.add(ticket);

@@ -30,18 +30,20 @@ final class BrokerDropWatch {
     private int unconfirmedRequests;
     private final DropBaselines baselines;
     private boolean resumed;
-private boolean hasCounter;
+    private boolean hasCounter;
 
     BrokerDropWatch(LocalSubscription subscription, SourceMonitor monitor, DropBaselines baselines) {
-this.baselines = baselines;
+        this.baselines = baselines;
         this.subscription = subscription;
         this.monitor = monitor;
     }
 
     /** Whether the broker publishes the counter. */
-boolean hasCounter() { return hasCounter; }
+    boolean hasCounter() {
+        return hasCounter;
+    }
 
-private boolean isEnabled() {
+    private boolean isEnabled() {
         return subscription.source().watchDrops() && subscription.source().profile() == null;
     }
 
@@ -70,8 +72,8 @@ private boolean isEnabled() {
         unconfirmedRequests = 0;
         long count = Long.parseLong(text);
         long lastCount = baselines.get(subscription.targetClientId());
-hasCounter = true;
-if (lastCount != DropBaselines.UNKNOWN) {
+        hasCounter = true;
+        if (lastCount != DropBaselines.UNKNOWN) {
             // A lower count means that the broker restarted.
             long dropped = count >= lastCount ? count - lastCount : count;
             monitor.countBrokerDrops(dropped);

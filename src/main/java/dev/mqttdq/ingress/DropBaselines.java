@@ -47,7 +47,9 @@ final class DropBaselines {
         try {
             new VersionedProperties(VERSION, byClientId).write(catalog, key);
         } catch (StorageException e) {
-            log.warn("Cannot save the broker's drop counter; drops may be reported again after a restart: {}", e.getMessage());
+            log.warn(
+                    "Cannot save the broker's drop counter; drops may be reported again after a restart: {}",
+                    e.getMessage());
         }
     }
 }

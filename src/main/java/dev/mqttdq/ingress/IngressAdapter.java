@@ -442,10 +442,16 @@ public final class IngressAdapter extends MessageProducerSupport {
     private final class Receiver implements MessageListener {
 
         private final Qos2Deduplicator unreleased = new Qos2Deduplicator();
+        private final WindowSaturation saturation = new WindowSaturation();
 
         @Override
         public void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
             receive(connection, publishes, unreleased);
+            int ceiling =
+                    saturation.received(publishes.size(), sequence(connection).size());
+            if (ceiling > 0) {
+                loop.execute(() -> sessions.session().windowSaturated(ceiling));
+            }
         }
 
         @Override

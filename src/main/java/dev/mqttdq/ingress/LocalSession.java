@@ -67,7 +67,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     private final SessionChecks checks;
     private final TakeoverDetector takeovers;
     private final ResumedBacklog backlog = new ResumedBacklog();
-private int disconnects;
+    private int disconnects;
     private boolean retainedWanted;
     private boolean shareGroupVerified;
 
@@ -140,7 +140,7 @@ private int disconnects;
 
     void start() {
         started = true;
-backlog.disconnected(messages.arrivals());
+        backlog.disconnected(messages.arrivals());
         connect();
     }
 
@@ -214,7 +214,9 @@ backlog.disconnected(messages.arrivals());
             return;
         }
         this.connack = connack;
-if (connack.sessionPresent()) { backlog.resumed(); }
+        if (connack.sessionPresent()) {
+            backlog.resumed();
+        }
         takeovers.connected(loop.nanoTime());
         checks.connected(connack, notes.exists(subscription));
         boolean subscribed = presence == Presence.STAYING
@@ -252,7 +254,7 @@ if (connack.sessionPresent()) { backlog.resumed(); }
     @Override
     public void disconnected(RemoteException reason) {
         disconnects++;
-backlog.disconnected(messages.arrivals());
+        backlog.disconnected(messages.arrivals());
         takeovers.disconnected(reason, false, loop.nanoTime());
         checkForTakeover();
         setCurrent(null);
@@ -277,18 +279,26 @@ backlog.disconnected(messages.arrivals());
         }
     }
 
+    void windowSaturated(int ceiling) {
+        if (!messages.dropWatch().hasCounter()) {
+            checks.windowSaturated(ceiling);
+        }
+    }
+
     int disconnects() {
         return disconnects;
     }
 
     /** Called once a second. */
-void check() {
-checkForTakeover();
-int limit = backlog.sample(messages.arrivals());
-if (limit > 0 && !messages.dropWatch().hasCounter()) { checks.backlogReached(limit); }
-}
+    void check() {
+        checkForTakeover();
+        int limit = backlog.sample(messages.arrivals());
+        if (limit > 0 && !messages.dropWatch().hasCounter()) {
+            checks.backlogReached(limit);
+        }
+    }
 
-private void checkForTakeover() {
+    private void checkForTakeover() {
         checks.clientIdConflict(takeovers.conflict(loop.nanoTime()));
     }
 

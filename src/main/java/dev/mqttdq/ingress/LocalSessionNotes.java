@@ -35,12 +35,12 @@ public final class LocalSessionNotes {
     private final Catalog catalog;
     private final String key;
     private final Properties notes;
-private final DropBaselines dropBaselines;
+    private final DropBaselines dropBaselines;
 
     public LocalSessionNotes(Catalog catalog, String key) {
         this.catalog = catalog;
         this.key = key;
-dropBaselines = new DropBaselines(catalog, key + ".drops");
+        dropBaselines = new DropBaselines(catalog, key + ".drops");
         VersionedProperties stored = VersionedProperties.read(catalog, key, VERSION);
         notes = stored.properties();
         if (stored.version() < VERSION) {
@@ -49,9 +49,11 @@ dropBaselines = new DropBaselines(catalog, key + ".drops");
         }
     }
 
-    DropBaselines dropBaselines() { return dropBaselines; }
+    DropBaselines dropBaselines() {
+        return dropBaselines;
+    }
 
-private void migrate(String clientId) {
+    private void migrate(String clientId) {
         List<String> lines = new ArrayList<>(lines(clientId));
         // A subscription starts with a QoS and a space; a bridge's name never does.
         if (lines.size() == BRIDGE || lines.size() > BRIDGE && lines.get(BRIDGE).matches("(?s)[012] .*")) {
@@ -171,7 +173,7 @@ private void migrate(String clientId) {
 
     /** The broker has forgotten the session of this client id. */
     synchronized void ended(String clientId) {
-dropBaselines.remove(clientId);
+        dropBaselines.remove(clientId);
         if (notes.remove(clientId) != null) {
             save();
         }

@@ -39,6 +39,11 @@ final class ResumedBacklog {
         quietSeconds = received - previous <= QUIET_PER_SECOND ? quietSeconds + 1 : 0;
         previous = received;
         long backlog = received - atDisconnect;
-        return quietSeconds < QUIET_SECONDS ? 0 : COMMON_LIMITS.stream().filter(limit -> backlog >= limit && backlog <= limit + TOLERANCE).findFirst().orElse(0);
+        return quietSeconds < QUIET_SECONDS
+                ? 0
+                : COMMON_LIMITS.stream()
+                        .filter(limit -> backlog >= limit && backlog <= limit + TOLERANCE)
+                        .findFirst()
+                        .orElse(0);
     }
 }

@@ -100,7 +100,24 @@ record SessionChecks(LocalSubscription subscription, SourceMonitor monitor) {
         }
     }
 
-void backlogReached(int limit) {
-monitor.warn(Kind.BROKER_QUEUE_FULL, true, "%s had queued about %d messages for the disconnected session, a common default limit, and probably dropped the rest".formatted(subscription.source().called(), limit), "Check the broker's log, and raise its queue limit per client");
-}
+    void backlogReached(int limit) {
+        monitor.warn(
+                Kind.BROKER_QUEUE_FULL,
+                true,
+                "%s had queued about %d messages for the disconnected session, a common default limit, and probably dropped the rest"
+                        .formatted(subscription.source().called(), limit),
+                "Check the broker's log, and raise its queue limit per client");
+    }
+
+    /** Not degrading, because a broker with an unlimited queue looks the same and loses nothing. */
+    void windowSaturated(int ceiling) {
+        if (!monitor.isActive(Kind.BROKER_BACKLOG)) {
+            monitor.warn(
+                    Kind.BROKER_BACKLOG,
+                    false,
+                    "%s delivered a long burst with at most %d messages in flight, and may have dropped messages if its queue is limited"
+                            .formatted(subscription.source().called(), ceiling),
+                    "Check the broker's log, and raise its queue or in-flight limit per client");
+        }
+    }
 }

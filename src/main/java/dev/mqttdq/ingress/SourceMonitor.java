@@ -20,12 +20,13 @@ public final class SourceMonitor {
         CLIENT_ID_CONFLICT(false),
         SESSION_LOST(true),
         BROKER_DROPS(true),
-BROKER_QUEUE_FULL(true),
+        BROKER_QUEUE_FULL(true),
         MESSAGE_DISCARDED(true),
         SHARED_SUBSCRIPTION_UNVERIFIED(false),
         HANDOVER_INCOMPLETE(false),
         QOS_DOWNGRADED(false),
         SESSION_EXPIRY_REDUCED(false),
+        BROKER_BACKLOG(true),
         LEGACY_PROTOCOL(false);
 
         private final boolean event;
@@ -84,6 +85,10 @@ BROKER_QUEUE_FULL(true),
     /** Shows a warning that the caller logs. */
     synchronized void show(Kind kind, boolean degraded, String message, String advice) {
         raised.put(kind, new Raised(new SourceWarning(kind.label(), message, advice, degraded), nanoTime.getAsLong()));
+    }
+
+    synchronized boolean isActive(Kind kind) {
+        return warnings().stream().anyMatch(warning -> warning.kind().equals(kind.label()));
     }
 
     synchronized void clear(Kind kind) {

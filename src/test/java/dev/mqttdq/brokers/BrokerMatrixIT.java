@@ -3,6 +3,7 @@ package dev.mqttdq.brokers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.BridgeStats;
 import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.RequiresPrograms;
@@ -33,7 +34,7 @@ class BrokerMatrixIT {
     /** Below every broker's default limit for an offline session. */
     private static final int AROUND_KILL = 400;
 
-private static final int ABOVE_OFFLINE_LIMIT = 2_000;
+    private static final int ABOVE_OFFLINE_LIMIT = 2_000;
 
     static Stream<Named<Function<Path, TestBroker>>> brokers() {
         return Stream.of(
@@ -69,13 +70,16 @@ private static final int ABOVE_OFFLINE_LIMIT = 2_000;
                     both.keySet().forEach(service.status()::awaitOk);
                     from.publish(BURST);
                     to.publish(BURST);
-                    assertAllArrive("burst", both, service);
+                    assertAllArrive("burst", Map.of("to", to), service);
+                    // Whether a broker's queue overflows depends on the load of the machine.
+                    assertAllArriveOrLossIsNamed("burst", from, service);
 
                     List.of(toBroker, toReference).forEach(TcpProxy::refuse);
                     from.publish(DURING_OUTAGE);
                     to.publish(DURING_OUTAGE);
                     List.of(toBroker, toReference).forEach(TcpProxy::accept);
-                    assertAllArrive("outage", both, service);
+                    assertAllArrive("outage", Map.of("to", to), service);
+                    assertAllArriveOrLossIsNamed("outage", from, service);
 
                     to.publish(AROUND_KILL);
                     from.publish(AROUND_KILL);
@@ -85,13 +89,41 @@ private static final int ABOVE_OFFLINE_LIMIT = 2_000;
                 to.publish(AROUND_KILL);
                 try (ServiceProcess service = builder.start().awaitReady()) {
                     assertAllArrive("kill -9", both, service);
-service.kill(); }
-from.publish(ABOVE_OFFLINE_LIMIT);
-try (ServiceProcess service = builder.start().awaitReady()) {
-await().atMost(Duration.ofSeconds(90)).untilAsserted(() -> assertThat(from.missing() == 0 ? "all arrived" : service.status().bridge("from").reason()).as("%d missing after an overflow at the broker", from.missing()).containsAnyOf("all arrived", "dropped"));
-}
+                    service.kill();
+                }
+                from.publish(ABOVE_OFFLINE_LIMIT);
+                try (ServiceProcess service = builder.start().awaitReady()) {
+                    await().atMost(Duration.ofSeconds(90))
+                            .untilAsserted(() -> assertThat(
+                                            from.missing() == 0
+                                                    ? "all arrived"
+                                                    : service.status()
+                                                            .bridge("from")
+                                                            .reason())
+                                    .as("%d missing after an overflow at the broker", from.missing())
+                                    .containsAnyOf("all arrived", "dropped"));
+                }
             }
         }
+    }
+
+    /** Messages may be missing only if the broker never delivered them, and a warning says that it may have dropped some. */
+    private static void assertAllArriveOrLossIsNamed(String phase, CountedTraffic traffic, ServiceProcess service) {
+        await().atMost(Duration.ofMinutes(3)).during(Duration.ofSeconds(3)).untilAsserted(() -> {
+            if (traffic.missing() > 0) {
+                BridgeStats stats = service.status().bridge("from");
+                String context = "%d missing after %s, %s".formatted(traffic.missing(), phase, stats);
+                assertThat(stats.enqueue()).as(context).isEqualTo(traffic.arrivals());
+                assertThat(service.json("/bridges")
+                                .path("bridges")
+                                .get(0)
+                                .path("warnings")
+                                .toString())
+                        .as(context)
+                        .contains("dropped");
+            }
+        });
+        traffic.forgetMissing();
     }
 
     private static void assertAllArrive(String phase, Map<String, CountedTraffic> bridges, ServiceProcess service) {

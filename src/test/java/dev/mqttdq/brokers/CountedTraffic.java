@@ -28,6 +28,7 @@ final class CountedTraffic implements AutoCloseable {
     private final List<MqttAsyncClient> clients = new ArrayList<>();
     private final MqttAsyncClient publisher;
     private final Set<String> missing = ConcurrentHashMap.newKeySet();
+    private final Set<String> arrived = ConcurrentHashMap.newKeySet();
     private int next;
 
     CountedTraffic(String prefix, TestBroker source, TestBroker destination) throws MqttException {
@@ -38,8 +39,7 @@ final class CountedTraffic implements AutoCloseable {
                     .subscribe(
                             prefix + "/" + i,
                             1,
-                            (topic, message) ->
-                                    missing.remove(new String(message.getPayload(), StandardCharsets.UTF_8)))
+                            (topic, message) -> arrived(new String(message.getPayload(), StandardCharsets.UTF_8)))
                     .waitForCompletion(TIMEOUT_MILLIS);
         }
     }
@@ -65,6 +65,19 @@ final class CountedTraffic implements AutoCloseable {
                 inFlight.remove().waitForCompletion(TIMEOUT_MILLIS);
             }
         }
+    }
+
+    private void arrived(String payload) {
+        arrived.add(payload);
+        missing.remove(payload);
+    }
+
+    long arrivals() {
+        return arrived.size();
+    }
+
+    void forgetMissing() {
+        missing.clear();
     }
 
     int missing() {

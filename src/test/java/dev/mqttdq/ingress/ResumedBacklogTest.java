@@ -14,6 +14,9 @@ class ResumedBacklogTest {
         ResumedBacklog backlog = new ResumedBacklog();
         backlog.disconnected(77);
         backlog.resumed();
-        assertThat(IntStream.range(1, 100).map(second -> backlog.sample(77L + Math.min(burst, 500 * second) + 10L * second)).sum()).isEqualTo(limit);
+        assertThat(IntStream.range(1, 100)
+                        .map(second -> backlog.sample(77L + Math.min(burst, 500 * second) + 10L * second))
+                        .sum())
+                .isEqualTo(limit);
     }
 }

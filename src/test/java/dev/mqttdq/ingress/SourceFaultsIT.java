@@ -13,6 +13,7 @@ import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.disk.DiskCatalog;
+import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.LocalSide;
 import dev.mqttdq.testkit.MemoryQueue;
@@ -20,10 +21,13 @@ import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Packet;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Reaction;
+import dev.mqttdq.testkit.RemoteSide;
 import dev.mqttdq.testkit.ScriptedPeer;
+import dev.mqttdq.testkit.TcpProxy;
 import dev.mqttdq.testkit.TestBroker;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -319,29 +323,49 @@ class SourceFaultsIT {
         }
     }
 
-@Test
-void reportsDropsThatHappenedWhileTheServiceWasStopped() {
-broker.sessionPresent(true);
-try (LocalSide side = source().setting("watchDrops", true).start(queue).awaitSubscribed()) {
-publish(BrokerDropWatch.TOPIC, "40", 1);
-assertThat(side.awaitWarning("broker_drops").degraded()).isFalse();
-}
-try (LocalSide side = source().setting("watchDrops", true).start(queue).awaitSubscribed()) {
-publish(BrokerDropWatch.TOPIC, "45", 1);
-side.awaitWarning("broker_drops");
-assertThat(side.state().problemOrWarning()).contains("dropped 5 messages");
-}
-}
+    @Test
+    void reportsDropsThatHappenedWhileTheServiceWasStopped() {
+        broker.sessionPresent(true);
+        try (LocalSide side = source().setting("watchDrops", true).start(queue).awaitSubscribed()) {
+            publish(BrokerDropWatch.TOPIC, "40", 1);
+            assertThat(side.awaitWarning("broker_drops").degraded()).isFalse();
+        }
+        try (LocalSide side = source().setting("watchDrops", true).start(queue).awaitSubscribed()) {
+            publish(BrokerDropWatch.TOPIC, "45", 1);
+            side.awaitWarning("broker_drops");
+            assertThat(side.state().problemOrWarning()).contains("dropped 5 messages");
+        }
+    }
 
-@Test
-void reportsAnOverflowAtABrokerWithoutADropCounter() {
-try (TestBroker hiveMq = EmbeddedBroker.withDefaultLimits()) {
-hiveMq.start();
-LocalSide.at(hiveMq.port()).start(queue).awaitSubscribed().close();
-Publisher.publishAll(hiveMq, 1_500, 1, "t");
-try (LocalSide side = LocalSide.at(hiveMq.port()).start(queue)) {
-assertThat(side.awaitWarning("broker_queue_full").message()).contains("about 1000 messages");
-}
-}
-}
+    @Test
+    void reportsAnOverflowAtABrokerWithoutADropCounter() {
+        try (TestBroker hiveMq = EmbeddedBroker.withDefaultLimits()) {
+            hiveMq.start();
+            LocalSide.at(hiveMq.port()).start(queue).awaitSubscribed().close();
+            Publisher.publishAll(hiveMq, 1_500, 1, "t");
+            try (LocalSide side = LocalSide.at(hiveMq.port()).start(queue)) {
+                assertThat(side.awaitWarning("broker_queue_full").message()).contains("about 1000 messages");
+            }
+        }
+    }
+
+    @Test
+    void warnsOfALiveBurstThatTheBrokerHadToQueue() {
+        try (TestBroker hiveMq = EmbeddedBroker.withDefaultLimits()) {
+            hiveMq.start();
+            try (RemoteSide disk = RemoteSide.opened(
+                            BridgeSettingsBuilder.to(broker.port())
+                                    .partitions(4)
+                                    .build(directory),
+                            InstantSource.system());
+                    TcpProxy link = TcpProxy.to(hiveMq);
+                    LocalSide side =
+                            LocalSide.at(link.port()).start(disk.partitions()).awaitSubscribed()) {
+                link.pause(TcpProxy.Direction.TO_BROKER);
+                Publisher.publishAll(hiveMq, 500, 1, "a", "b", "c");
+                link.resume();
+                assertThat(side.awaitWarning("broker_backlog").message()).contains("may have dropped");
+            }
+        }
+    }
 }

@@ -1,0 +1,33 @@
+package dev.mqttdq.ingress;
+
+/**
+ * Notices that the broker's in-flight limit, not the publishers, sets the pace: the number of unacknowledged messages keeps peaking at
+ * the same small value. The broker is then queueing, and one with a queue limit may be dropping. Belongs to the I/O thread.
+ */
+final class WindowSaturation {
+
+    /** A full queue of 1,000 messages spans at least three whole blocks. */
+    private static final int BLOCK = 250;
+
+    private static final int BLOCKS = 3;
+    private static final int MIN_CEILING = 10;
+
+    private int messages;
+    private int peak;
+    private int ceiling;
+    private int blocksAtCeiling;
+
+    /** Records a batch. Returns the ceiling when it has held for long enough, otherwise 0. */
+    int received(int batch, int unacknowledged) {
+        messages += batch;
+        peak = Math.max(peak, unacknowledged);
+        if (messages < BLOCK) {
+            return 0;
+        }
+        blocksAtCeiling = peak == ceiling ? blocksAtCeiling + 1 : 1;
+        ceiling = peak;
+        messages %= BLOCK;
+        peak = 0;
+        return blocksAtCeiling >= BLOCKS && ceiling >= MIN_CEILING && ceiling < BLOCK ? ceiling : 0;
+    }
+}
