@@ -15,6 +15,8 @@
   <version>0.1.0-SNAPSHOT</version>
   <name>mqtt-dq</name>
   <description>MQTT bridges and message queues on disk, beside any MQTT broker</description>
+  <!-- Empty, so that the packages do not inherit the home page of the parent. -->
+  <url/>
   <inceptionYear>2026</inceptionYear>
   <licenses>
     <license>
@@ -50,6 +52,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <spotless.version>3.11.0</spotless.version>
     <jacoco.version>0.8.16</jacoco.version>
+    <jdeb.version>1.14</jdeb.version>
     <jib.version>3.5.2</jib.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
   </properties>
@@ -505,6 +508,100 @@
             <id>default-cli</id>
             <configuration>
               <mainClass>dev.mqttdq.demo.Demo</mainClass>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- The packages come after Spring Boot's plugin, which makes the jar executable in the same phase. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-assembly-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <appendAssemblyId>false</appendAssemblyId>
+              <attach>false</attach>
+              <descriptors>
+                <descriptor>packaging/tarball.xml</descriptor>
+              </descriptors>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.vafer</groupId>
+        <artifactId>jdeb</artifactId>
+        <version>${jdeb.version}</version>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>jdeb</goal>
+            </goals>
+            <configuration>
+              <deb>${project.build.directory}/mqtt-dq.deb</deb>
+              <controlDir>${project.basedir}/packaging/deb</controlDir>
+              <attach>false</attach>
+              <dataSet>
+                <data>
+                  <type>file</type>
+                  <src>${project.build.directory}/mqtt-dq.jar</src>
+                  <dst>/opt/mqtt-dq/mqtt-dq.jar</dst>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>packaging/mqtt-dq</src>
+                  <dst>/opt/mqtt-dq/bin/mqtt-dq</dst>
+                  <mapper>
+                    <type>perm</type>
+                    <filemode>755</filemode>
+                  </mapper>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>systemd/mqtt-dq.service</src>
+                  <dst>/usr/lib/systemd/system/mqtt-dq.service</dst>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>packaging/bridges.conf</src>
+                  <dst>/etc/mqtt-dq/bridges.conf</dst>
+                  <conffile>true</conffile>
+                  <mapper>
+                    <type>perm</type>
+                    <filemode>640</filemode>
+                  </mapper>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>packaging/environment</src>
+                  <dst>/etc/mqtt-dq/environment</dst>
+                  <conffile>true</conffile>
+                  <mapper>
+                    <type>perm</type>
+                    <filemode>600</filemode>
+                  </mapper>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>LICENSE</src>
+                  <dst>/usr/share/doc/mqtt-dq/copyright</dst>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>NOTICE</src>
+                  <dst>/usr/share/doc/mqtt-dq/NOTICE</dst>
+                </data>
+                <data>
+                  <type>link</type>
+                  <linkName>/usr/bin/mqtt-dq</linkName>
+                  <linkTarget>/opt/mqtt-dq/bin/mqtt-dq</linkTarget>
+                </data>
+              </dataSet>
             </configuration>
           </execution>
         </executions>

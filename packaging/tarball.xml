@@ -1,0 +1,36 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0">
+  <id>tarball</id>
+  <formats>
+    <format>tar.gz</format>
+  </formats>
+  <files>
+    <file>
+      <source>${project.build.directory}/mqtt-dq.jar</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>packaging/mqtt-dq</source>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
+      <source>packaging/bridges.conf</source>
+      <outputDirectory>examples</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>systemd/mqtt-dq.service</source>
+      <outputDirectory>examples</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>LICENSE</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>NOTICE</source>
+      <fileMode>0644</fileMode>
+    </file>
+  </files>
+</assembly>
