@@ -70,8 +70,8 @@ config: |
 application: {}
 
 configCheck:
-  # Validates the configuration in a pre-install and pre-upgrade Job. Disable it for an image that is older than the
-  # chart.
+  # Validates the configuration in a pre-install and pre-upgrade Job. Skipped if extraArgs or extraEnv add
+  # Spring Cloud Kubernetes sources, which the Job cannot read.
   enabled: true
 
 # Message queues. Declare queues, users and ACL rules in config.
@@ -210,6 +210,9 @@ dashboard:
 tests:
   # An image with sh, wget, grep, tr and base64.
   image: busybox:1.37
+  # Bridges to verify end to end, each with a source topic, such as {to-cloud: devices/verify}. Requires the login Secret.
+  # The outcome "acknowledged, not verified" passes.
+  verify: {}
 
 # Annotations of the StatefulSet.
 annotations: {}

@@ -42,9 +42,7 @@ env:
     value: "true"
   - name: MQTT_DQ_KUBERNETES_DRAIN_TIMEOUT
     value: {{ ternary (int .Values.drain.deadlineSeconds) 0 .Values.drain.enabled }}s
-  # The service reads both keys of the ConfigMap itself, including the peer list.
-  - name: SPRING_CLOUD_KUBERNETES_CONFIG_ENABLED
-    value: "false"
+  # The ConfigMap lists the peers, so discovery and its permissions are not needed.
   - name: SPRING_CLOUD_KUBERNETES_DISCOVERY_ENABLED
     value: "false"
   # Always set: by default the port opens as soon as a queue exists.

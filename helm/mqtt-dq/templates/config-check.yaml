@@ -1,5 +1,7 @@
+{{- /* The hook has no API access, so it cannot judge a configuration with further ConfigMaps or Secrets as sources. */}}
+{{- $moreSources := regexMatch "(?i)spring.cloud.kubernetes.(config|secrets)" (toJson (list .Values.extraArgs .Values.extraEnv)) }}
 {{- /* With --reuse-values, a release of an older chart has no configCheck. */}}
-{{- if dig "enabled" true (.Values.configCheck | default dict) }}
+{{- if and (not $moreSources) (dig "enabled" true (.Values.configCheck | default dict)) }}
 {{- $name := printf "%s-check" (include "mqtt-dq.fullname" .) }}
 {{- /* Its own name label, so that no Service selects the pod. */}}
 {{- $labels := merge (dict "app.kubernetes.io/name" (printf "%s-check" (include "mqtt-dq.name" .))) (include "mqtt-dq.labels" . | fromYaml) }}
@@ -88,6 +90,7 @@ spec:
             - /config/bridges.conf
             - --with-environment
             - --mqtt-dq.data-dir=/data
+            - --spring.cloud.kubernetes.config.enabled=false
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -24,8 +24,8 @@ spec:
       env:
         - name: REPLICAS
           value: "{{ range until (int .Values.replicaCount) }}{{ include "mqtt-dq.fullname" $ }}-{{ . }}.{{ include "mqtt-dq.fullname" $ }}-headless {{ end }}"
-        - name: STATUS
-          value: http://{{ include "mqtt-dq.fullname" . }}:8080/api/v5/plugin_api/emqx_bridge_mqtt_dq/status
+        - name: API
+          value: http://{{ include "mqtt-dq.fullname" . }}:8080/api/v5/plugin_api/emqx_bridge_mqtt_dq
         - name: LOGIN_USERNAME
           valueFrom:
             secretKeyRef:
@@ -53,10 +53,18 @@ spec:
           done
           if [ -n "${LOGIN_PASSWORD:-}" ]; then
             login=$(printf '%s:%s' "$LOGIN_USERNAME" "$LOGIN_PASSWORD" | base64 | tr -d '\n')
-            status=$(wget -q -T 30 -O - --header "Authorization: Basic $login" "$STATUS")
+            status=$(wget -q -T 30 -O - --header "Authorization: Basic $login" "$API/status")
             echo "$status"
             case $status in *'"complete":true'*) ;; *) fail "The cluster is incomplete: see failed_nodes" ;; esac
           fi
+          {{- range $bridge, $topic := .Values.tests.verify }}
+          [ -n "${login:-}" ] || fail "tests.verify requires the login Secret"
+          result=$(wget -q -T 60 -O - --header "Authorization: Basic $login" --post-data '' \
+            "$API/bridges/{{ urlquery $bridge }}/verify?timeout_s=45&topic={{ urlquery $topic }}") ||
+            fail "Cannot verify {{ urlquery $bridge }}: check that this bridge exists and forwards the topic"
+          echo "$result"
+          case $result in *'"outcome":"failed"'*) exit 1 ;; esac
+          {{- end }}
       terminationMessagePolicy: FallbackToLogsOnError
       securityContext:
         {{- toYaml .Values.containerSecurityContext | nindent 8 }}

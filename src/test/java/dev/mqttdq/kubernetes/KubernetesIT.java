@@ -42,8 +42,11 @@ class KubernetesIT {
     void oneReplicaSurvivesEditsOutagesAndKubectlScale(Kubelet kubelet) {
         Site site = new Site(kubelet, "single");
         try (Traffic traffic = new Traffic()) {
-            site.values("", "application: {mqtt-dq: {bridges: {south: {max_inflight: 11}}}}");
+            site.values(
+                    "",
+                    "application: {mqtt-dq: {bridges: {south: {max_inflight: 11}}}}\ntests: {verify: {north: north/verify}}");
             site.install(CHART);
+            assertThat(site.log("test")).contains("\"outcome\":\"verified\"");
             site.awaitSetting("/bridges/south/max_inflight", "11");
             site.awaitHealthy(1);
             traffic.begin();
@@ -252,8 +255,9 @@ class KubernetesIT {
             assertThat(site.metrics(0)).containsPattern("mqtt_dq_cluster_undrained_replicas.* 1");
             Shell.runFailing(site.helmTest());
 
-            Shell.run(site.documented("Roll back"));
-            site.edit("");
+            Shell.run(
+                    site.documented("Roll back")); // Spring Cloud Kubernetes reads this key, which overrides the file.
+            site.edit(Map.of("mqtt-dq.bridges.north.remote", "cloud"));
             site.awaitHealthy(3);
             traffic.assertNothingLost();
             traffic.assertQueueComplete(site.pod(0), site.queue);

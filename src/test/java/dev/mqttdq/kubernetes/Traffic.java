@@ -27,7 +27,7 @@ final class Traffic implements AutoCloseable {
     private final Mosquitto local = start(Mosquitto.builder(), LOCAL_PORT);
     private final Mosquitto remote =
             start(Mosquitto.builder().user("site", PASSWORD).user("rotated", ROTATED_PASSWORD), REMOTE_PORT);
-    private final Subscriber subscriber = Subscriber.withLogin("site", PASSWORD, remote, "#");
+    private final Subscriber subscriber = Subscriber.withLogin("site", PASSWORD, remote, "+/a");
     private final Publisher publisher = Publisher.to(local).payloadBytes(1_000);
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
 

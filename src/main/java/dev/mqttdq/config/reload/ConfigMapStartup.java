@@ -4,11 +4,14 @@ import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.source.ConfigMapSnapshot;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.SecretFiles;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.logging.LoggingApplicationListener;
+import org.springframework.cloud.kubernetes.commons.config.SourceDataEntriesProcessor;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.MapPropertySource;
 
 /** Adds the ConfigMap's {@code application.yaml} to the environment before logging and the web server read their properties. */
 public final class ConfigMapStartup implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
@@ -16,6 +19,12 @@ public final class ConfigMapStartup implements ApplicationListener<ApplicationEn
     @Override
     public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
         if (event.getEnvironment().containsProperty(ConfigMapVersions.NAME)) {
+            // Spring Cloud Kubernetes would warn that it skips application.yaml, although the snapshot applies it.
+            event.getEnvironment()
+                    .getPropertySources()
+                    .addLast(new MapPropertySource(
+                            "configMapLogging",
+                            Map.of("logging.level." + SourceDataEntriesProcessor.class.getName(), "error")));
             ConfigurationLoader loader = new ConfigurationLoader(event.getEnvironment(), SecretFiles.ofProcess());
             loader.versions().stream()
                     .flatMap(versions -> Stream.of(versions.newest(), versions.fallback()))

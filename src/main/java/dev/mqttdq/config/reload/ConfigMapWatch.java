@@ -29,7 +29,7 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Applies ConfigMap changes from the Kubernetes API and reports the results as Events, on the thread {@code kubernetes-watch}.
+ * Applies ConfigMap changes from the Kubernetes API and reports the results as Events, on the thread {@code configmap-watch}.
  * A watch event only triggers a consistent read, because a resumed watch replays old versions. Polling covers a broken watch.
  */
 final class ConfigMapWatch implements SmartLifecycle {
@@ -46,7 +46,7 @@ final class ConfigMapWatch implements SmartLifecycle {
     private final ConfigurationService configurations;
     private final KubernetesEvents events;
     private final ApplicationEventPublisher spring;
-    private final EventLoop loop = new EventLoop("kubernetes-watch", System::nanoTime);
+    private final EventLoop loop = new EventLoop("configmap-watch", System::nanoTime);
     private final BlockingQueue<ConfigMap> notified = new ArrayBlockingQueue<>(MAX_PENDING);
 
     private volatile @Nullable Watch watch;

@@ -3,21 +3,17 @@ package dev.mqttdq.config.source;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.env.YamlPropertySourceLoader;
-import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.cloud.kubernetes.commons.config.SourceDataEntriesProcessor;
 import org.springframework.core.env.MapPropertySource;
-import org.springframework.core.env.PropertySource;
-import org.springframework.core.io.ByteArrayResource;
+import org.springframework.core.env.StandardEnvironment;
 
 /**
  * Both keys of the ConfigMap at one version, as unresolved text.
@@ -71,18 +67,11 @@ public record ConfigMapSnapshot(@Nullable String config, String application) {
     public MapPropertySource properties() {
         // The strict parser first: it limits size and depth, and its errors do not quote the text.
         ConfigFileFormats.parse(APPLICATION, application);
-        Map<String, Object> properties = new LinkedHashMap<>();
-        try {
-            for (PropertySource<?> document : new YamlPropertySourceLoader()
-                    .load(APPLICATION, new ByteArrayResource(application.getBytes(StandardCharsets.UTF_8)))) {
-                for (String name : ((EnumerablePropertySource<?>) document).getPropertyNames()) {
-                    properties.put(name, Objects.requireNonNullElse(document.getProperty(name), ""));
-                }
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return new MapPropertySource(PROPERTY_SOURCE, properties);
+        // As the only key: beside another one, Spring Cloud Kubernetes would skip it.
+        return new MapPropertySource(
+                PROPERTY_SOURCE,
+                SourceDataEntriesProcessor.processAllEntries(
+                        Map.of(APPLICATION, application), new StandardEnvironment()));
     }
 
     public String fingerprint() {
