@@ -113,11 +113,12 @@ final class BridgeBench {
                         .start()
                         .awaitReady()) {
             service.status().awaitOk("bench");
-            return lastOfThree(number -> round(
-                    local,
-                    remote,
-                    () -> cpuMicros(service.pid()),
-                    () -> service.status().await("bench", stats -> stats.enqueue() >= 2L * number * messages)));
+            Path stat = Path.of("/proc/" + service.pid() + "/stat");
+Cpu withCompiler = () -> ticks(Files.readString(stat)) * 1_000_000 / TICKS_PER_SECOND;
+return lastOfThree(number -> {
+Figures figures = round(local, remote, number == 1 ? withCompiler : () -> cpuMicros(service.pid()), () -> service.status().await("bench", stats -> stats.enqueue() >= 2L * number * messages));
+if (number == 1) { System.out.printf("First %d live messages after the start: %.1f µs of CPU each, including JIT compilation%n", messages, figures.live.cpuMicros); }
+return figures; });
         }
     }
 

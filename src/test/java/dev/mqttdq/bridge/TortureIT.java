@@ -1,5 +1,8 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.testkit.Arrival;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -29,18 +32,20 @@ import org.slf4j.LoggerFactory;
  * Whatever can happen to links, brokers and the service, at random, while messages of QoS 1 and 2 go to a remote of MQTT 3.1.1
  * and one of MQTT 5: none that the local broker acknowledged is missing, first arrivals are in order, and the counters close.
  *
- * <p>To be run by hand, with {@code -Dtorture.duration=PT10M -Dtorture.kills=5}; {@code -Dtorture.seed} begins with the same
- * choices.
+ * <p>For a long run, use {@code -Dtorture.duration=PT10M -Dtorture.kills=5}; {@code -Dtorture.seed} selects other
+ * faults.
  */
-@EnabledIfSystemProperty(named = "torture.duration", matches = ".+")
+@Tag("system")
 class TortureIT {
 
     private static final Logger log = LoggerFactory.getLogger(TortureIT.class);
     private static final Duration DURATION = Duration.parse(System.getProperty("torture.duration", "PT10S"));
     private static final int KILLS = Integer.getInteger("torture.kills", 1);
-    private static final long SEED = Long.getLong("torture.seed", System.nanoTime());
+    private static final long SEED = Long.getLong("torture.seed", 1);
     private static final int LONGEST_FAULT_MILLIS = 4_000;
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final int LINK_FAULTS = 7;
+private static final int ALL_FAULTS = 9;
+private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final List<String> BRIDGES = List.of("old", "new", "tuned");
     private static final String[] ONCE = topics(0);
     private static final String[] TWICE = topics(5);
@@ -81,12 +86,13 @@ class TortureIT {
                             """.formatted(toLocal.address(), toRemote.address(), Ports.free()));
             for (int kill = 0; kill < KILLS; kill++) {
                 try (ServiceProcess service = builder.start().awaitReady()) {
-                    torment(DURATION.dividedBy(KILLS + 1), publisher, toLocal, toRemote);
+if (kill == 0) { BRIDGES.forEach(service.status()::awaitOk); }
+                    torment(DURATION.dividedBy(KILLS + 1), publisher, toLocal, toRemote, ALL_FAULTS);
                     service.kill();
                 }
             }
             try (ServiceProcess service = builder.start().awaitReady()) {
-                torment(DURATION.dividedBy(KILLS + 1), publisher, toLocal, toRemote);
+                torment(DURATION.dividedBy(KILLS + 1), publisher, toLocal, toRemote, ALL_FAULTS);
                 assertThat(publisher.awaitAcknowledged()).isZero();
 
                 await("all that was acknowledged")
@@ -100,20 +106,39 @@ class TortureIT {
                 }
                 log.info("{} messages, {} repeated", arrived.distinct(), arrived.duplicates());
             }
-        } finally {
-            subscriber.close();
-            remote.close();
-            local.close();
         }
     }
 
-    private void torment(Duration duration, Publisher publisher, TcpProxy toLocal, TcpProxy toRemote) {
+    @Test
+void persistentSessionsDeliverQos2OnceThroughLinkFaults(@TempDir Path directory) {
+local.start();
+try (TcpProxy toLocal = TcpProxy.to(local); TcpProxy toRemote = TcpProxy.to(remote); Publisher publisher = Publisher.to(local);
+ServiceProcess service = ServiceProcess.builder("torture-qos2", directory).config("""
+                            local { server = "%s", keepalive_s = 4 }
+                            remotes.far { server = "%s", max_reconnect_delay_s = 1 }
+                            bridges.all { remote = far, proto_ver = v5, filter_topic = "#", remote_topic = "fwd/${topic}"
+                                          keepalive_s = 4, ack_timeout_s = 4, max_inflight = auto, remote_session = persistent }
+                            """.formatted(toLocal.address(), toRemote.address())).start().awaitReady()) {
+service.status().awaitOk("all");
+
+torment(DURATION, publisher, toLocal, toRemote, LINK_FAULTS);
+
+assertThat(publisher.awaitAcknowledged()).isZero();
+subscriber.awaitDistinct(publisher.acknowledgedCount());
+service.status().awaitClosed("all");
+assertThat(TWICE).allSatisfy(topic -> assertThat(arrived.arrivals("fwd/" + topic)).extracting(Arrival::seq).isSorted().doesNotHaveDuplicates());
+} }
+
+@AfterEach
+void stopBrokers() { subscriber.close(); remote.close(); local.close(); }
+
+private void torment(Duration duration, Publisher publisher, TcpProxy toLocal, TcpProxy toRemote, int faults) {
         Instant end = Instant.now().plus(duration);
         while (Instant.now().isBefore(end)) {
             TcpProxy link = random.nextBoolean() ? toLocal : toRemote;
             Mosquitto broker = link == toLocal ? local : remote;
             Direction direction = random.nextBoolean() ? Direction.TO_CLIENT : Direction.TO_BROKER;
-            int fault = random.nextInt(9);
+            int fault = random.nextInt(faults);
             log.info("fault {} at the {} side", fault, link == toLocal ? "local" : "remote");
             switch (fault) {
                 case 0 -> link.cut();
