@@ -49,6 +49,7 @@ class MonitoringFilesIT {
                         scrape =
                                 service.management().get("/actuator/prometheus").body();
                         return scrape.contains("mqtt_dq_canary_outcome{")
+                                && scrape.contains("mqtt_dq_connector_connected{")
                                 && scrape.contains(
                                         "emqx_bridge_mqtt_dq_bridge_status{bridge=\"to-cloud\",status=\"disconnected\"} 1")
                                 && scrape.contains(

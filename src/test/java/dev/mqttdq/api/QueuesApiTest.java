@@ -347,7 +347,7 @@ class QueuesApiTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "{\"auto_create\": {\"regular\": {}, \"lastvalue\": {}}}    | must not make both kinds of queues",
+                "{\"auto_create\": {\"regular\": {}, \"lastvalue\": {}}}    | must not create both kinds of queues",
                 "{\"enable\": \"maybe\"}                                    | enable: must be true, false or auto",
                 "{\"max_queue_count\": 0}                                   | max_queue_count: must be an integer",
                 "{\"gc_interval\": \"often\"}                               | gc_interval: must be a duration",

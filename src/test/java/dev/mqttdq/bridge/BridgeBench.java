@@ -114,11 +114,20 @@ final class BridgeBench {
                         .awaitReady()) {
             service.status().awaitOk("bench");
             Path stat = Path.of("/proc/" + service.pid() + "/stat");
-Cpu withCompiler = () -> ticks(Files.readString(stat)) * 1_000_000 / TICKS_PER_SECOND;
-return lastOfThree(number -> {
-Figures figures = round(local, remote, number == 1 ? withCompiler : () -> cpuMicros(service.pid()), () -> service.status().await("bench", stats -> stats.enqueue() >= 2L * number * messages));
-if (number == 1) { System.out.printf("First %d live messages after the start: %.1f µs of CPU each, including JIT compilation%n", messages, figures.live.cpuMicros); }
-return figures; });
+            Cpu withCompiler = () -> ticks(Files.readString(stat)) * 1_000_000 / TICKS_PER_SECOND;
+            return lastOfThree(number -> {
+                Figures figures = round(
+                        local,
+                        remote,
+                        number == 1 ? withCompiler : () -> cpuMicros(service.pid()),
+                        () -> service.status().await("bench", stats -> stats.enqueue() >= 2L * number * messages));
+                if (number == 1) {
+                    System.out.printf(
+                            "First %d live messages after the start: %.1f µs of CPU each, including JIT compilation%n",
+                            messages, figures.live.cpuMicros);
+                }
+                return figures;
+            });
         }
     }
 

@@ -1,11 +1,9 @@
 package dev.mqttdq.bridge;
 
-import dev.mqttdq.testkit.Arrival;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.Arrival;
 import dev.mqttdq.testkit.MessageLog;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
@@ -22,8 +20,9 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,8 +43,8 @@ class TortureIT {
     private static final long SEED = Long.getLong("torture.seed", 1);
     private static final int LONGEST_FAULT_MILLIS = 4_000;
     private static final int LINK_FAULTS = 7;
-private static final int ALL_FAULTS = 9;
-private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final int ALL_FAULTS = 9;
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final List<String> BRIDGES = List.of("old", "new", "tuned");
     private static final String[] ONCE = topics(0);
     private static final String[] TWICE = topics(5);
@@ -86,7 +85,9 @@ private static final Duration PATIENCE = Duration.ofMinutes(3);
                             """.formatted(toLocal.address(), toRemote.address(), Ports.free()));
             for (int kill = 0; kill < KILLS; kill++) {
                 try (ServiceProcess service = builder.start().awaitReady()) {
-if (kill == 0) { BRIDGES.forEach(service.status()::awaitOk); }
+                    if (kill == 0) {
+                        BRIDGES.forEach(service.status()::awaitOk);
+                    }
                     torment(DURATION.dividedBy(KILLS + 1), publisher, toLocal, toRemote, ALL_FAULTS);
                     service.kill();
                 }
@@ -110,29 +111,43 @@ if (kill == 0) { BRIDGES.forEach(service.status()::awaitOk); }
     }
 
     @Test
-void persistentSessionsDeliverQos2OnceThroughLinkFaults(@TempDir Path directory) {
-local.start();
-try (TcpProxy toLocal = TcpProxy.to(local); TcpProxy toRemote = TcpProxy.to(remote); Publisher publisher = Publisher.to(local);
-ServiceProcess service = ServiceProcess.builder("torture-qos2", directory).config("""
+    void persistentSessionsDeliverQos2OnceThroughLinkFaults(@TempDir Path directory) {
+        local.start();
+        try (TcpProxy toLocal = TcpProxy.to(local);
+                TcpProxy toRemote = TcpProxy.to(remote);
+                Publisher publisher = Publisher.to(local);
+                ServiceProcess service = ServiceProcess.builder("torture-qos2", directory)
+                        .config("""
                             local { server = "%s", keepalive_s = 4 }
                             remotes.far { server = "%s", max_reconnect_delay_s = 1 }
                             bridges.all { remote = far, proto_ver = v5, filter_topic = "#", remote_topic = "fwd/${topic}"
                                           keepalive_s = 4, ack_timeout_s = 4, max_inflight = auto, remote_session = persistent }
-                            """.formatted(toLocal.address(), toRemote.address())).start().awaitReady()) {
-service.status().awaitOk("all");
+                            """.formatted(toLocal.address(), toRemote.address()))
+                        .start()
+                        .awaitReady()) {
+            service.status().awaitOk("all");
 
-torment(DURATION, publisher, toLocal, toRemote, LINK_FAULTS);
+            torment(DURATION, publisher, toLocal, toRemote, LINK_FAULTS);
 
-assertThat(publisher.awaitAcknowledged()).isZero();
-subscriber.awaitDistinct(publisher.acknowledgedCount());
-service.status().awaitClosed("all");
-assertThat(TWICE).allSatisfy(topic -> assertThat(arrived.arrivals("fwd/" + topic)).extracting(Arrival::seq).isSorted().doesNotHaveDuplicates());
-} }
+            assertThat(publisher.awaitAcknowledged()).isZero();
+            subscriber.awaitDistinct(publisher.acknowledgedCount());
+            service.status().awaitClosed("all");
+            assertThat(TWICE)
+                    .allSatisfy(topic -> assertThat(arrived.arrivals("fwd/" + topic))
+                            .extracting(Arrival::seq)
+                            .isSorted()
+                            .doesNotHaveDuplicates());
+        }
+    }
 
-@AfterEach
-void stopBrokers() { subscriber.close(); remote.close(); local.close(); }
+    @AfterEach
+    void stopBrokers() {
+        subscriber.close();
+        remote.close();
+        local.close();
+    }
 
-private void torment(Duration duration, Publisher publisher, TcpProxy toLocal, TcpProxy toRemote, int faults) {
+    private void torment(Duration duration, Publisher publisher, TcpProxy toLocal, TcpProxy toRemote, int faults) {
         Instant end = Instant.now().plus(duration);
         while (Instant.now().isBefore(end)) {
             TcpProxy link = random.nextBoolean() ? toLocal : toRemote;

@@ -312,18 +312,29 @@ class OneQueueIT {
     }
 
     @Test
-void aRelayedConsumerLeavesAnOversizedMessageToOthers() {
-String queue = nameAt(nodes.get(0), "sized");
-nodes.get(0).queues().createRegular(queue, "sized/#", "");
-try (Publisher publisher = Publisher.to(local);
-QueueConsumer small = QueueConsumer.start(nodes.get(1).awaitListener(), "mqttv5", "$queue/" + queue, "-D", "connect", "maximum-packet-size", "500")) {
-publisher.payloadBytes(1_000).publish("sized/t", 1);
-publisher.payloadBytes(10).publish("sized/t", 1);
-assertThat(small.awaitLines(1).numbers()).containsExactly(1L);
+    void aRelayedConsumerLeavesAnOversizedMessageToOthers() {
+        String queue = nameAt(nodes.get(0), "sized");
+        nodes.get(0).queues().createRegular(queue, "sized/#", "");
+        try (Publisher publisher = Publisher.to(local);
+                QueueConsumer small = QueueConsumer.start(
+                        nodes.get(2).awaitListener(),
+                        "mqttv5",
+                        "$queue/" + queue,
+                        "-D",
+                        "connect",
+                        "maximum-packet-size",
+                        "500")) {
+            publisher.payloadBytes(1_000).publish("sized/t", 1);
+            publisher.payloadBytes(10).publish("sized/t", 1);
+            assertThat(small.awaitLines(1).numbers()).containsExactly(1L);
 
-try (QueueConsumer large = nodes.get(1).consume("mqttv5", queue)) { assertThat(large.awaitLines(1).lines().get(0)).hasSizeGreaterThan(1_000); } } }
+            try (QueueConsumer large = nodes.get(2).consumeBeside(1, "mqttv5", queue)) {
+                assertThat(large.awaitLines(1).lines().get(0)).hasSizeGreaterThan(1_000);
+            }
+        }
+    }
 
-@Test
+    @Test
     void aConsumerNoticesNothingOfARenamingThatMovesTheQueue() {
         String before = nameAt(nodes.get(0), "before");
         String after = nameAt(nodes.get(1), "after");
