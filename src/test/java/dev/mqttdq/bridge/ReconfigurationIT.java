@@ -7,6 +7,7 @@ import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.store.OrphanQueue;
+import dev.mqttdq.store.disk.DiskLogStore;
 import dev.mqttdq.testkit.BridgeStats;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Subscriber;
@@ -184,7 +185,7 @@ class ReconfigurationIT {
 
         assertThat(service.bean(BridgeOperations.class).orphans())
                 .extracting(OrphanQueue::bridge, OrphanQueue::directory)
-                .containsExactly(org.assertj.core.groups.Tuple.tuple("a", queueOf("a")));
+                .containsExactly(org.assertj.core.groups.Tuple.tuple("a", DiskLogStore.id(queueOf("a"))));
         awaitNotedSessions(1);
 
         service.reconfigure(config(bridge("a", "again/${topic}", ""), bridge("b", "b/${topic}", "")));

@@ -54,7 +54,8 @@ class RestartIT {
                                 "mqtt-dq ",
                                 "restart-config/bridges.conf",
                                 directory.resolve("data").toString())
-                        .contains("port " + service.port(), "port " + service.managementPort(), "bridges: 1")
+                        .contains(
+                                "http://localhost:" + service.port(), "port " + service.managementPort(), "bridges: 1")
                         .containsOnlyOnce("cannot connect to");
             }
 

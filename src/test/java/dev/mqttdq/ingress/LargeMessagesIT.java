@@ -3,18 +3,21 @@ package dev.mqttdq.ingress;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBACK;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREC;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.store.StorageException;
 import dev.mqttdq.testkit.LocalSide;
 import dev.mqttdq.testkit.MemoryQueue;
 import dev.mqttdq.testkit.ScriptedPeer;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Messages that are larger than the broker was told, from one that sends them all the same. */
+/** Messages above {@code max_packet_size}, and messages that the store refuses. */
 class LargeMessagesIT {
 
     private static final int SIZE = 20 << 20;
@@ -45,6 +48,25 @@ class LargeMessagesIT {
                     .containsExactly(1, 2, 3, 4, 5, 6);
             assertThat(broker.connections()).isOne();
             assertThat(side.held()).isZero();
+        }
+    }
+
+    @Test
+    void aMessageTooLargeForTheStoreIsAcknowledgedButAFailedWriteIsNot() {
+        MemoryQueue partition = new MemoryQueue();
+        try (LocalSide side = LocalSide.at(broker.port()).start(partition)) {
+            side.awaitSubscribed();
+            partition.failNextAppend(StorageException.Kind.TOO_LARGE);
+            broker.offer("a", new byte[1], 1, 1, MqttProperties.NO_PROPERTIES);
+            broker.awaitReceived(PUBACK, 1);
+
+            partition.failNextAppend(StorageException.Kind.IO);
+            broker.offer("a", new byte[1], 1, 2, MqttProperties.NO_PROPERTIES);
+
+            await("a reconnect, which makes the broker redeliver").until(() -> broker.connections() == 2);
+            assertThat(broker.received(PUBACK))
+                    .extracting(packet -> packet.packetId())
+                    .containsExactly(1);
         }
     }
 }

@@ -289,6 +289,8 @@ public final class LocalSide implements AutoCloseable {
                     Map.entry("receiveMaximum", receiveMaximum),
                     Map.entry("connectTimeout", Duration.ofSeconds(10))));
             values.putAll(overrides);
+            // The default depends on the heap of the test JVM.
+            values.putIfAbsent("maxPacketSize", 4L << 20);
             return TestSettings.of(BrokerSettings.class, values);
         }
     }

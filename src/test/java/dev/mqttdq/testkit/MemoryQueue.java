@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * became of each message, and storing and answering can be held up. Offsets count from 0. Thread-safe.
  */
 public final class MemoryQueue implements PartitionQueue {
+
+    private final AtomicReference<@Nullable StorageException> nextFailure = new AtomicReference<>();
 
     private final List<BridgeMessage> messages = new ArrayList<>();
     private final List<@Nullable String> keys = new ArrayList<>();
@@ -161,6 +164,10 @@ public final class MemoryQueue implements PartitionQueue {
         append(new BridgeMessage(topic, payload, Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE));
     }
 
+    public void failNextAppend(StorageException.Kind kind) {
+        nextFailure.set(new StorageException(kind, "failed on purpose"));
+    }
+
     /** Appends a message. */
     public void append(BridgeMessage message) {
         append(message, new AppendListener() {
@@ -181,6 +188,11 @@ public final class MemoryQueue implements PartitionQueue {
 
     @Override
     public void append(BridgeMessage message, @Nullable String key, AppendListener listener) {
+        StorageException failure = nextFailure.getAndSet(null);
+        if (failure != null) {
+            listener.failed(failure);
+            return;
+        }
         long offset;
         synchronized (this) {
             offset = messages.size();
