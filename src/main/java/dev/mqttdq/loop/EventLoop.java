@@ -39,14 +39,10 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
      * @param nanoTime a monotonic clock, as {@link System#nanoTime}
      */
     public EventLoop(String name, LongSupplier nanoTime) {
-        this(name, nanoTime, Map.of());
-    }
 
-    /** @param logged fields of the log lines of its tasks */
-    public EventLoop(String name, LongSupplier nanoTime, Map<String, String> logged) {
         this.name = name;
         this.nanoTime = nanoTime;
-        this.logged = logged;
+        logged = Map.of();
         shared = false;
         executor = LoopGroup.singleThread(task -> thread = new Thread(task, name));
     }

@@ -14,7 +14,10 @@ final class ServiceInside extends Process {
 
     /** Has started on return. */
     ServiceInside(List<String> arguments) {
-        context = new SpringApplicationBuilder(MqttDqApplication.class).run(arguments.toArray(String[]::new));
+        // Each start reconfigures the logging of the whole JVM.
+        synchronized (ServiceInside.class) {
+            context = new SpringApplicationBuilder(MqttDqApplication.class).run(arguments.toArray(String[]::new));
+        }
     }
 
     @Override

@@ -20,14 +20,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.util.FileSystemUtils;
 
 /** Opens the data that each release wrote, under another path, as a restored backup would be. */
-@Execution(ExecutionMode.CONCURRENT)
 class FixtureIT {
 
     static List<String> fixtures() throws IOException {
