@@ -10,7 +10,9 @@ final class WindowSaturation {
     private static final int BLOCK = 250;
 
     private static final int BLOCKS = 3;
-    private static final int MIN_CEILING = 10;
+
+    /** The smallest default in-flight limit among common brokers. Smaller steady peaks come from publishers that send in batches. */
+    private static final int MIN_CEILING = 20;
 
     private int messages;
     private int peak;

@@ -1,10 +1,12 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ExtensionContext.StoreScope;
@@ -19,7 +21,13 @@ import org.springframework.util.FileSystemUtils;
  * <p>There is a queue {@code known}, and missing ones are made for subscriptions that name a filter. The client {@code strict}
  * may not have {@code secret/#}, and {@code stranger} nothing at all.
  */
-final class RunningQueues implements ParameterResolver {
+final class RunningQueues implements ParameterResolver, BeforeAllCallback {
+
+    /** JUnit would report a skip during parameter resolution as an error. */
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        Programs.require("mosquitto");
+    }
 
     private static final String OPTIONS = """
             declare { known { topic_filter = "known/#", is_lastvalue = false } }
