@@ -31,4 +31,8 @@ public record ClusterSettings(
     public ClusterSettings withFirstPeerOnly() {
         return new ClusterSettings(enabled, peers.stream().limit(1).toList(), secret, timeout, shareGroup);
     }
+
+    public ClusterSettings withPeers(List<ServerAddress> found) {
+        return new ClusterSettings(!found.isEmpty(), found, secret, timeout, shareGroup);
+    }
 }

@@ -31,6 +31,7 @@ public record Configuration(
         String nodeName,
         @DefaultValue("localhost:1883") BrokerSettings local,
         ClusterSettings cluster,
+        EngineSettings engine,
         Map<@Pattern(regexp = NAME, message = NAME_RULE) String, BrokerSettings> remotes,
         Map<@Pattern(regexp = NAME, message = NAME_RULE) String, BridgeSettings> bridges,
         MessageQueuesSettings queues,

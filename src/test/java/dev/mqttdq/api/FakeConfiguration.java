@@ -6,6 +6,7 @@ import dev.mqttdq.config.CanarySettings;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.EngineSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.NotifySettings;
@@ -83,6 +84,7 @@ final class FakeConfiguration implements ConfigurationStates {
                 TestSettings.of(
                         BrokerSettings.class, Map.of("name", "local", "broker", new ServerAddress("localhost", 1883))),
                 new ClusterSettings(false, List.of(), Secret.NONE, Duration.ofSeconds(5), "mqtt-dq"),
+                EngineSettings.DISK,
                 Map.of("cloud", bridge("to-cloud").remote()),
                 BRIDGES,
                 QUEUES,

@@ -47,7 +47,7 @@ public final class Settings<R> {
     public static final Settings<Configuration> ALL = new Settings<>(Configuration.class);
 
     /** What may stand in a file. */
-    public static final Settings<Configuration> OF_FILE = new Settings<>(Configuration.class, "cluster");
+    public static final Settings<Configuration> OF_FILE = new Settings<>(Configuration.class, "cluster", "engine");
 
     public static final Settings<MessageQueueSettings> QUEUE = new Settings<>(MessageQueueSettings.class);
 

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.binding;
 
+import dev.mqttdq.config.EngineSettings;
 import dev.mqttdq.config.binding.Setting.Form;
 import jakarta.validation.constraints.Pattern;
 import java.util.ArrayList;
@@ -176,6 +177,10 @@ public final class SettingsTree {
         Pattern names = Objects.requireNonNull(setting.names());
         if (!name.matches(names.regexp())) {
             findings.refuse(path, name, names.message());
+        } else if (setting.component().getDeclaringRecord() == EngineSettings.Kafka.class
+                && itself(item) instanceof Map<?, ?> parts) {
+            // The dots of a Kafka property belong to its name.
+            parts.forEach((part, one) -> addItem(setting, dotted(name, String.valueOf(part)), one, values, path));
         } else if (setting.below() == null) {
             below(values, setting.key()).put(name, Objects.requireNonNullElse(itself(item), ""));
         } else {

@@ -3,6 +3,7 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.EngineSettings;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
@@ -208,6 +209,20 @@ public final class ConfigurationService implements AutoCloseable {
         }
     }
 
+    private Configuration withRunningEngine(Configuration loaded) {
+        EngineSettings running = current().engine();
+        if (loaded.engine().type() != running.type()) {
+            // The other settings were validated for the wrong engine.
+            throw new InvalidConfigurationException(
+                    List.of(new Problem("engine.type", null, "cannot change while the service runs; restart it")));
+        }
+        if (loaded.engine().equals(running)) {
+            return loaded;
+        }
+        log.warn("The changed engine settings take effect at the next restart");
+        return Records.copy(Configuration.class, loaded, Map.of("engine", running));
+    }
+
     private Configuration withHeldClusterMode(Configuration loaded) {
         ClusterSettings active = current().cluster();
         clusterModeHeld =
@@ -222,7 +237,7 @@ public final class ConfigurationService implements AutoCloseable {
         Instant now = clock.instant();
         try {
             boolean whole = loader.isComplete();
-            Configuration loaded = withHeldClusterMode(read());
+            Configuration loaded = withRunningEngine(withHeldClusterMode(read()));
             Reload reload =
                     loaded.equals(current()) ? ended(now, Reload.Outcome.UNCHANGED, List.of()) : apply(loaded, now);
             note(whole);

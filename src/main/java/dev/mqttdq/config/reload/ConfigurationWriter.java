@@ -91,6 +91,10 @@ public final class ConfigurationWriter {
 
     /** Why nothing can be written, and where to change the configuration instead; empty where it can. */
     public Optional<String> obstacle() {
+        if (service.current().engine().isShared()) {
+            return Optional.of(
+                    "With the Kafka engine, all instances need the same configuration; change its file or ConfigMap instead");
+        }
         return file.map(VersionedFile::obstacle)
                 .orElse(Optional.of(
                         "No configuration file is set (mqtt-dq.config-file); change the service's properties instead"));

@@ -3,11 +3,15 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.Configuration;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Validates a file together with the variables, arguments and Spring property files that the service would see. */
@@ -22,13 +26,26 @@ public final class DeploymentCheck {
      * @throws InvalidConfigurationException with all problems
      */
     public static Configuration load(Path file, List<String> settings, Function<String, @Nullable String> variables) {
+        return with(file, settings, variables, (configuration, bundles) -> configuration);
+    }
+
+    /** Runs an action with that configuration and the SSL bundles of its environment. */
+    public static <T> T with(
+            Path file,
+            List<String> settings,
+            Function<String, @Nullable String> variables,
+            BiFunction<Configuration, Supplier<SslBundles>, T> action) {
         String[] arguments = Stream.concat(Stream.of("--mqtt-dq.config-file=" + file), settings.stream())
                 .toArray(String[]::new);
-        try (ConfigurableApplicationContext context = new SpringApplicationBuilder(DeploymentCheck.class)
+        try (ConfigurableApplicationContext context = new SpringApplicationBuilder(
+                        DeploymentCheck.class, SslAutoConfiguration.class)
+                .lazyInitialization(true)
                 .web(WebApplicationType.NONE)
                 .listeners(new ConfigMapStartup())
                 .run(arguments)) {
-            return new ConfigurationLoader(context.getEnvironment(), variables).load();
+            return action.apply(
+                    new ConfigurationLoader(context.getEnvironment(), variables).load(),
+                    () -> context.getBean(SslBundles.class));
         }
     }
 }

@@ -48,6 +48,7 @@ public final class ConfigurationRules {
         rules.check(configuration.queues());
         rules.check(configuration.notifying());
         rules.refuseLoops();
+        EngineRules.check(configuration, findings);
         CapacityRules.check(configuration, MemoryBudget.OF_PROCESS, findings);
         if (configuration.remotes().containsKey(BrokerSettings.LOCAL)) {
             findings.warn(
