@@ -107,6 +107,17 @@
       <version>${paho.version}</version>
     </dependency>
     <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <!-- Its dependencies are compression codecs, which the engine does not use, and SLF4J. -->
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
       <version>${picocli.version}</version>
@@ -613,7 +624,7 @@
 
   <profiles>
     <profile>
-      <!-- Adds the tests tagged "system": Kubernetes, other brokers, earlier releases. .ci/install provides their programs. -->
+      <!-- Adds the tests tagged "system": Kubernetes, Kafka, other brokers, earlier releases. .ci/install provides their programs. -->
       <id>system</id>
       <build>
         <plugins>
@@ -638,6 +649,22 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <executions>
+              <execution>
+                <id>kafka-contract</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <includes>
+                    <include>dev/mqttdq/store/*Test.java</include>
+                  </includes>
+                  <groups>contract</groups>
+                  <forkCount>1</forkCount>
+                  <systemPropertyVariables>
+                    <contract.kafka>true</contract.kafka>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
               <execution>
                 <!-- After the other tests, because each of these starts several heavy processes. -->
                 <id>system</id>

@@ -1,0 +1,50 @@
+package dev.mqttdq.store.kafka;
+
+import java.nio.ByteBuffer;
+
+/** A range of a log that is read and cached as a whole. Owned by the partition's thread. */
+final class Extent {
+    static final int TARGET_BYTES = 256 << 10;
+    static final int ENCODED_BYTES = 7 * Long.BYTES + 1;
+
+    /** Its messages have the offsets {@code [first, end)}. */
+    final long first;
+
+    long end;
+
+    /** Its entries have the Kafka offsets {@code [from, to)}. */
+    final long from;
+
+    long to;
+
+    /** The bytes written to the log before it. */
+    final long position;
+
+    final boolean moved;
+
+    /** The count and size of its unsettled records. */
+    long messages;
+
+    long bytes;
+
+    Extent(long first, long from, long position, boolean moved) {
+        this.first = first;
+        this.from = from;
+        this.position = position;
+        this.moved = moved;
+    }
+
+    void encode(ByteBuffer target) {
+        target.putLong(first).putLong(from).putLong(position).put((byte) (moved ? 1 : 0));
+        target.putLong(end).putLong(to).putLong(messages).putLong(bytes);
+    }
+
+    static Extent decode(ByteBuffer source) {
+        Extent extent = new Extent(source.getLong(), source.getLong(), source.getLong(), source.get() != 0);
+        extent.end = source.getLong();
+        extent.to = source.getLong();
+        extent.messages = source.getLong();
+        extent.bytes = source.getLong();
+        return extent;
+    }
+}
