@@ -14,4 +14,5 @@
   <logger name="migrations" level="WARN"/>
   <logger name="jetbrains.exodus" level="WARN"/>
   <logger name="io.netty" level="WARN"/>
+  <logger name="org.apache.kafka" level="ERROR"/>
 </configuration>

@@ -1,5 +1,8 @@
 package dev.mqttdq.store;
 
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /** A storage engine. Queue semantics are implemented once, above these interfaces. Thread-safe. */
 public interface Engine {
 
@@ -15,4 +18,14 @@ public interface Engine {
     Catalog catalog();
 
     Ownership ownership();
+
+    /** Why this instance cannot use the engine now; null if it can. */
+    default @Nullable String problem() {
+        return null;
+    }
+
+    /** Conditions that need attention but do not stop the engine. */
+    default List<String> warnings() {
+        return List.of();
+    }
 }

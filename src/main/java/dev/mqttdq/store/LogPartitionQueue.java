@@ -262,8 +262,9 @@ final class LogPartitionQueue implements PartitionQueue {
 
     private void open() {
         try {
-            PartitionLog log = context.logs().open(context.log(), settings, inbox::complete);
-            store = PartitionStore.open(context, log, settings, countFound);
+            Supplier<PartitionLog> opener = () -> context.logs().open(context.log(), settings, inbox::complete);
+            PartitionLog log = context.logs().isRemote() ? opener.get() : callWithHeap(opener);
+            store = callWithHeap(() -> PartitionStore.open(context, log, settings, countFound));
         } catch (StorageException e) {
             if (e.kind() == Kind.NEWER) {
                 throw new StorageException(Kind.NEWER, "cannot open " + context.log() + ": " + e.getMessage(), e);
@@ -298,7 +299,7 @@ final class LogPartitionQueue implements PartitionQueue {
 
     private void work() {
         if (store == null && !opened.isCompletedExceptionally()) {
-            opening.attempt(() -> withHeap(this::open));
+            opening.attempt(this::open);
             publish();
             opened.complete(this);
         }

@@ -17,4 +17,9 @@ public interface LogStore {
 
     /** Deletes a closed log if it exists. An interrupted deletion never brings back a settled message. */
     void delete(LogId id);
+
+    /** Whether {@link #open} waits for the network, and bounds its own memory use. */
+    default boolean isRemote() {
+        return false;
+    }
 }

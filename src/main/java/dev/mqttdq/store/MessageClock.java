@@ -6,6 +6,7 @@ import java.time.InstantSource;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -29,7 +30,7 @@ public final class MessageClock implements InstantSource, AutoCloseable {
 
     private final InstantSource wallClock;
     private final LongSupplier nanoTime;
-    private final Catalog catalog;
+    private final @Nullable Catalog catalog;
     private volatile Alignment alignment;
     private long storedOffset;
     private long saveAt;
@@ -45,13 +46,21 @@ public final class MessageClock implements InstantSource, AutoCloseable {
         this.nanoTime = nanoTime;
         this.catalog = catalog;
         Properties stored = VersionedProperties.read(catalog, KEY, VERSION).properties();
-        storedOffset = number(stored, "offset");
+        storedOffset = number(catalog, stored, "offset");
         // After a boot in the past, continue from the last known time. This is stored only if a step confirms it.
-        alignment =
-                new Alignment(measureSkew(), Math.max(storedOffset, number(stored, "reached") - wallClock.millis()));
+        alignment = new Alignment(
+                measureSkew(), Math.max(storedOffset, number(catalog, stored, "reached") - wallClock.millis()));
     }
 
-    private long number(Properties stored, String name) {
+    /** The plain wall clock. Instances that share messages need one time base, so none can compensate its own steps. */
+    public MessageClock(InstantSource wallClock) {
+        this.wallClock = wallClock;
+        nanoTime = () -> TimeUnit.MILLISECONDS.toNanos(wallClock.millis());
+        catalog = null;
+        alignment = new Alignment(0, 0);
+    }
+
+    private static long number(Catalog catalog, Properties stored, String name) {
         try {
             return Long.parseLong(stored.getProperty(name, "0"));
         } catch (NumberFormatException e) {
@@ -120,6 +129,9 @@ public final class MessageClock implements InstantSource, AutoCloseable {
     }
 
     private synchronized void save() {
+        if (catalog == null) {
+            return;
+        }
         long now = millis();
         Properties state = new Properties();
         state.setProperty("offset", Long.toString(storedOffset));

@@ -3,7 +3,7 @@ package dev.mqttdq.store;
 import java.util.HashMap;
 import java.util.Map;
 
-/** How many messages have have no file and no checkpoint; treating them as settled on disk, and how. Not thread-safe. */
+/** Counts the settlements that no checkpoint has made durable yet. Not thread-safe. */
 final class PendingSettlements {
 
     private final Map<Settlement, Long> ended = new HashMap<>();

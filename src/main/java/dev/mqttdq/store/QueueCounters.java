@@ -3,6 +3,8 @@ package dev.mqttdq.store;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * What has passed through the partitions of one bridge, or through one message queue, since the process started. They outlive
@@ -57,5 +59,18 @@ public final class QueueCounters {
 
     private LongAdder adder(DropReason reason) {
         return drop.computeIfAbsent(reason, any -> new LongAdder());
+    }
+
+    /** Continues from the settlements that another owner counted, with no message queued. No partition may be open. */
+    public void restart(long published, ToLongFunction<DropReason> dropped) {
+        set(publish, published);
+        Stream.of(DropReason.values()).forEach(reason -> set(adder(reason), dropped.applyAsLong(reason)));
+        set(dequeue, published + drop());
+        set(enqueue, dequeue());
+    }
+
+    /** Never passes through zero, which a scrape would take for a reset. */
+    private static void set(LongAdder counter, long value) {
+        counter.add(value - counter.sum());
     }
 }

@@ -5,6 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,34 +25,42 @@ public record VersionedProperties(int version, Properties properties) {
      * @throws StorageException of kind NEWER if its version is above the supported one
      */
     public static VersionedProperties read(Catalog catalog, String key, int supported) {
+        return parse(catalog.read(key), catalog.locate(key), supported);
+    }
+
+    static VersionedProperties parse(Optional<byte[]> stored, String location, int supported) {
         Properties properties = new Properties();
-        byte[] document = catalog.read(key).orElse(null);
+        byte[] document = stored.orElse(null);
         if (document == null) {
             return new VersionedProperties(supported, properties);
         }
         Matcher header = VERSION.matcher(new String(document, StandardCharsets.ISO_8859_1));
         int version = header.lookingAt() ? Integer.parseInt(header.group(1)) : 0;
         if (version > supported) {
-            throw StorageException.newer(catalog.locate(key) + " (format " + version + ")", supported);
+            throw StorageException.newer(location + " (format " + version + ")", supported);
         }
         try {
             properties.load(new ByteArrayInputStream(document));
         } catch (IOException | IllegalArgumentException e) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
-                    catalog.locate(key) + " is corrupt (" + e.getMessage() + "); restore it from a backup",
+                    location + " is corrupt (" + e.getMessage() + "); restore it from a backup",
                     e);
         }
         return new VersionedProperties(version, properties);
     }
 
     public void write(Catalog catalog, String key) {
+        catalog.write(key, encode(), Catalog.Durability.DURABLE);
+    }
+
+    byte[] encode() {
         ByteArrayOutputStream document = new ByteArrayOutputStream();
         try {
             properties.store(document, "version=" + version);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        catalog.write(key, document.toByteArray(), Catalog.Durability.DURABLE);
+        return document.toByteArray();
     }
 }

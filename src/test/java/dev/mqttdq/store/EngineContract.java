@@ -1,10 +1,12 @@
 package dev.mqttdq.store;
 
 import dev.mqttdq.store.disk.DiskLogStore;
+import dev.mqttdq.store.kafka.KafkaTestEngines;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -13,6 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Its subclasses specify the queue semantics, and run once for each engine in {@link #engines}. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("engines")
+@Tag("contract")
 abstract class EngineContract {
 
     @SuppressWarnings("NullAway.Init")
@@ -24,9 +27,13 @@ abstract class EngineContract {
     Path directory;
 
     static Stream<Named<LogStore>> engines() {
+        if (Boolean.getBoolean("contract.kafka")) {
+            return Stream.of(Named.of("Kafka", KafkaTestEngines.onKafka()));
+        }
         return Stream.of(
                 Named.of("disk", new DiskLogStore(InstantSource.system())),
-                Named.of("asynchronous", new AsyncLogStore(Runnable::run)));
+                Named.of("asynchronous", new AsyncLogStore(Runnable::run)),
+                Named.of("Kafka format in memory", KafkaTestEngines.inMemory()));
     }
 
     final QueueFixture openQueue() {

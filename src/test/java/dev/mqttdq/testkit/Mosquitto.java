@@ -258,4 +258,8 @@ public final class Mosquitto implements TestBroker {
             return new Mosquitto(this);
         }
     }
+
+    public long pid() {
+        return Objects.requireNonNull(process).pid();
+    }
 }

@@ -35,7 +35,7 @@ public final class BridgeDirectories implements BridgeLogs {
 
     private static final Logger log = LoggerFactory.getLogger(BridgeDirectories.class);
 
-    private static final String FILE = "queue-directories.properties";
+    static final String FILE = "queue-directories.properties";
     private static final int VERSION = 2;
 
     private final Path dataDir;

@@ -1,0 +1,120 @@
+package dev.mqttdq.store.kafka;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.store.BridgeLogs;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.OrphanQueue;
+import dev.mqttdq.store.kafka.UnitTable.Generation;
+import dev.mqttdq.store.kafka.UnitTable.Unit;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A bridge is the unit {@code bridge/<name>}, with one topic for each generation of partitions. */
+final class KafkaBridgeLogs implements BridgeLogs {
+    private static final String PREFIX = "bridge/";
+
+    private final Units units;
+    private final KafkaLogStore logs;
+    private final KafkaCatalog catalog;
+
+    KafkaBridgeLogs(Units units, KafkaLogStore logs, KafkaCatalog catalog) {
+        this.units = units;
+        this.logs = logs;
+        this.catalog = catalog;
+    }
+
+    static LogId root(String bridge) {
+        return new LogId(PREFIX + bridge);
+    }
+
+    @Override
+    public LogId root(BridgeSettings bridge) {
+        return root(bridge.name());
+    }
+
+    @Override
+    public void register(LogId root, String bridge) {
+        // The unit was recorded when it was placed.
+    }
+
+    @Override
+    public Optional<LogId> find(String bridge) {
+        return Optional.of(root(bridge)).filter(root -> !generations(root).isEmpty());
+    }
+
+    private List<Generation> generations(LogId root) {
+        Unit unit = units.find(root);
+        return unit == null ? List.of() : unit.generations();
+    }
+
+    /** The caller ensures that no instance runs the former bridge, whose slot may have another owner. */
+    @Override
+    public void adopt(LogId root, LogId former) {
+        catalog.deleteAll(former + "/", units.writer(root));
+        units.change(root, (unit, table) -> {
+            Unit old = table.units().remove(former.location());
+            if (old == null) {
+                return unit;
+            }
+            if (old.deadLetters() != null && unit.deadLetters() != null) {
+                // As on disk, the former dead letters stay listed as an orphan.
+                table.units().put(former.location(), old.withLogs(List.of(), old.deadLetters()));
+            }
+            return unit.withLogs(
+                    Stream.concat(old.generations().stream(), unit.generations().stream())
+                            .toList(),
+                    unit.deadLetters() == null ? old.deadLetters() : unit.deadLetters());
+        });
+    }
+
+    @Override
+    public Layout prepare(LogId root, int partitions) {
+        if (layout(root).current().size() != partitions) {
+            logs.addGeneration(root, partitions);
+        }
+        return layout(root);
+    }
+
+    @Override
+    public Layout layout(LogId root) {
+        List<List<LogId>> all = generations(root).stream()
+                .map(generation -> KafkaLogStore.partitions(root, generation))
+                .collect(Collectors.toCollection(ArrayList::new));
+        List<LogId> current = all.isEmpty() ? List.of() : all.remove(all.size() - 1);
+        return new Layout(current, all, KafkaLogStore.deadLetters(root));
+    }
+
+    @Override
+    public boolean exists(LogId root) {
+        Unit unit = units.find(root);
+        return unit != null && !unit.topics().isEmpty();
+    }
+
+    @Override
+    public List<OrphanQueue> orphans(Collection<LogId> inUse) {
+        return units.table().units().keySet().stream()
+                .filter(key -> key.startsWith(PREFIX))
+                .map(LogId::new)
+                .filter(root -> exists(root) && !inUse.contains(root))
+                .map(root -> new OrphanQueue(
+                        root.location().substring(PREFIX.length()),
+                        root,
+                        layout(root).all().stream().mapToLong(logs::storedBytes).sum()))
+                .toList();
+    }
+
+    @Override
+    public void delete(LogId root) {
+        units.delete(root);
+    }
+
+    /** Unknown. */
+    @Override
+    public long freeBytes(LogId root) {
+        return 0;
+    }
+}

@@ -1,0 +1,240 @@
+package dev.mqttdq.store.kafka;
+
+import dev.mqttdq.config.MemoryBudget;
+import dev.mqttdq.loop.Lease;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.LogStore;
+import dev.mqttdq.store.PartitionLog;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.kafka.UnitTable.Generation;
+import dev.mqttdq.store.kafka.UnitTable.Unit;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
+
+/**
+ * Maps logs to Kafka partitions. A log's ID is {@code <unit>} for a queue, {@code <unit>#<topic>#<index>} for a bridge's partition,
+ * or {@code <unit>#dead}. A topic is created before the catalog lists it, so a listed topic that is missing is an error.
+ */
+final class KafkaLogStore implements LogStore {
+    private static final String SEPARATOR = "#";
+
+    private final Units units;
+    private final Topics topics;
+    private final Readers readers;
+    private final Catalog catalog;
+    private final ExtentCache cache = new ExtentCache(MemoryBudget.OF_PROCESS.bufferBytes());
+
+    KafkaLogStore(Units units, Topics topics, Readers readers, Catalog catalog) {
+        this.units = units;
+        this.topics = topics;
+        this.readers = readers;
+        this.catalog = catalog;
+    }
+
+    static LogId deadLetters(LogId root) {
+        return new LogId(root + SEPARATOR + "dead");
+    }
+
+    static List<LogId> partitions(LogId root, Generation generation) {
+        return generation.partitions().stream()
+                .map(index -> new LogId(root + SEPARATOR + generation.topic() + SEPARATOR + index))
+                .toList();
+    }
+
+    private static LogId root(LogId id) {
+        return new LogId(id.location().split(SEPARATOR)[0]);
+    }
+
+    /** Null if the log does not exist. */
+    private @Nullable TopicPartition find(LogId id) {
+        LogId root = root(id);
+        Unit unit = units.find(root);
+        if (unit == null) {
+            return null;
+        }
+        if (id.equals(deadLetters(root))) {
+            return unit.deadLetters() == null ? null : new TopicPartition(unit.deadLetters(), 0);
+        }
+        for (Generation generation : unit.generations()) {
+            int at = id.equals(root) ? 0 : partitions(root, generation).indexOf(id);
+            if (at >= 0) {
+                return new TopicPartition(
+                        generation.topic(), generation.partitions().get(at));
+            }
+        }
+        return null;
+    }
+
+    @Override
+    public boolean isRemote() {
+        return true;
+    }
+
+    @Override
+    public boolean exists(LogId id) {
+        return find(id) != null;
+    }
+
+    @Override
+    public PartitionLog open(LogId id, PartitionSettings settings, Executor owner) {
+        SlotWriter writer = units.writer(root(id));
+        requireValid(writer);
+        if (!exists(id)) {
+            create(id);
+        }
+        TopicPartition partition = Objects.requireNonNull(find(id));
+        writer.opened(partition);
+        try {
+            topics.prepareLog(partition.topic(), settings.syncAlways());
+            return new KafkaLog(new Partition(id, partition, writer), cache, owner);
+        } catch (RuntimeException | OutOfMemoryError e) {
+            writer.closed(partition);
+            throw e;
+        }
+    }
+
+    private static void requireValid(Lease lease) {
+        String problem = lease.problem();
+        if (problem != null) {
+            throw new StorageException(StorageException.Kind.IO, problem);
+        }
+    }
+
+    private void create(LogId id) {
+        LogId root = root(id);
+        if (id.equals(root)) {
+            addGeneration(root, 1);
+        } else if (id.equals(deadLetters(root))) {
+            // Random, because an earlier dead-letter topic of this unit may have been adopted or be in the trash.
+            String topic = units.get(root).id() + ".dead-"
+                    + UUID.randomUUID().toString().substring(0, 8);
+            topics.createLog(topic, 1);
+            units.change(
+                    root,
+                    (unit, table) ->
+                            unit.withLogs(unit.generations(), Objects.requireNonNullElse(unit.deadLetters(), topic)));
+        } else {
+            throw new StorageException(StorageException.Kind.IO, "the catalog no longer lists " + id);
+        }
+    }
+
+    void addGeneration(LogId root, int partitions) {
+        requireValid(units.writer(root));
+        String topic = units.get(root).nextTopic();
+        topics.createLog(topic, partitions);
+        units.change(
+                root, (unit, table) -> unit.nextTopic().equals(topic) ? unit.withNextGeneration(partitions) : unit);
+    }
+
+    @Override
+    public void delete(LogId id) {
+        TopicPartition partition = find(id);
+        if (id.equals(root(id))) {
+            units.delete(id);
+        } else if (partition != null) {
+            units.change(
+                    root(id),
+                    (unit, table) -> unit.withLogs(
+                            unit.generations().stream()
+                                    .map(generation -> without(partition, generation))
+                                    .filter(generation ->
+                                            !generation.partitions().isEmpty())
+                                    .toList(),
+                            partition.topic().equals(unit.deadLetters()) ? null : unit.deadLetters()));
+        }
+    }
+
+    private static Generation without(TopicPartition deleted, Generation generation) {
+        return new Generation(
+                generation.topic(),
+                generation.partitions().stream()
+                        .filter(index -> !deleted.equals(new TopicPartition(generation.topic(), index)))
+                        .toList());
+    }
+
+    /** The size of a log when it was last closed. Asking Kafka would need a cluster-wide ACL. */
+    long storedBytes(LogId id) {
+        return catalog.read(sizeKey(id))
+                .map(size -> ByteBuffer.wrap(size).getLong())
+                .orElse(0L);
+    }
+
+    private String sizeKey(LogId id) {
+        return root(id) + "/size/" + find(id);
+    }
+
+    private final class Partition implements EntryLog {
+        private final LogId id;
+        private final TopicPartition partition;
+        private final SlotWriter writer;
+
+        Partition(LogId id, TopicPartition partition, SlotWriter writer) {
+            this.id = id;
+            this.partition = partition;
+            this.writer = writer;
+        }
+
+        @Override
+        public CompletableFuture<Entry> write(Entry.Type type, byte[] body) {
+            return writer.write(Entry.split(partition, type, body))
+                    .thenApply(range -> new Entry(type, body, range.from(), range.to()));
+        }
+
+        @Override
+        public void read(long from, long to, Consumer<Entry> reader) {
+            readers.read(partition, from, to, reader);
+        }
+
+        @Override
+        public long startOffset() {
+            return topics.offset(partition, OffsetSpec.earliest());
+        }
+
+        /** The next checkpoint makes up for a transient failure, so only lasting ones are reported. */
+        @Override
+        public CompletionStage<Void> trim(long before) {
+            return topics.trim(partition, before)
+                    .exceptionallyCompose(
+                            failure -> NestedExceptionUtils.getMostSpecificCause(failure) instanceof RetriableException
+                                    ? CompletableFuture.completedFuture(null)
+                                    : CompletableFuture.failedFuture(failure));
+        }
+
+        @Override
+        public void requireOwned() {
+            requireValid(writer);
+        }
+
+        @Override
+        public void close(long storedBytes) {
+            try {
+                if (writer.problem() == null) {
+                    catalog.write(
+                            sizeKey(id),
+                            ByteBuffer.allocate(Long.BYTES).putLong(storedBytes).array(),
+                            Catalog.Durability.BEST_EFFORT);
+                }
+            } finally {
+                writer.closed(partition);
+            }
+        }
+
+        @Override
+        public String toString() {
+            return partition.toString();
+        }
+    }
+}

@@ -1,0 +1,177 @@
+package dev.mqttdq.store.kafka;
+
+import dev.mqttdq.loop.ParallelTasks;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** This instance's membership in the consumer group that assigns the slots. Thread-safe; the consumer belongs to its worker. */
+final class SlotGroup implements ConsumerRebalanceListener, AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(SlotGroup.class);
+    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
+
+    private final SlotWriter.Context context;
+    private final Runnable beforeHandover;
+    private final Worker worker;
+    private final Map<Integer, SlotWriter> assigned = new ConcurrentHashMap<>();
+    private final Map<Integer, String> claimFailures = new ConcurrentHashMap<>();
+    private @Nullable KafkaConsumer<byte[], byte[]> consumer;
+    private volatile boolean joined;
+    private boolean leaving;
+
+    /** @param beforeHandover runs after the units have stopped, and before another instance gets their slots */
+    SlotGroup(SlotWriter.Context context, Runnable beforeHandover) {
+        this.context = context;
+        this.beforeHandover = beforeHandover;
+        worker = new Worker("group", "cannot join the consumer group", Duration.ZERO, this::poll, this::leaveGroup);
+    }
+
+    void start() {
+        worker.start();
+    }
+
+    /** The latest claim of an assigned slot, in any state. */
+    @Nullable
+    SlotWriter writer(int slot) {
+        return assigned.get(slot);
+    }
+
+    boolean owns(int slot) {
+        SlotWriter writer = assigned.get(slot);
+        return writer != null && writer.isActive() && writer.problem() == null;
+    }
+
+    List<Integer> owned() {
+        return assigned.keySet().stream().filter(this::owns).sorted().toList();
+    }
+
+    /** Why this instance cannot join the group or write to a slot that is assigned to it. */
+    @Nullable
+    String problem() {
+        Stream<@Nullable String> ofSlots = assigned.values().stream()
+                .map(writer -> writer.isActive() ? writer.problem() : claimFailures.get(writer.slot()));
+        return Stream.concat(Stream.ofNullable(worker.problem()), ofSlots)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(joined ? null : "joining the Kafka consumer group");
+    }
+
+    private void poll() {
+        if (consumer == null) {
+            consumer = context.clients().groupMember();
+            consumer.subscribe(List.of(context.slotsTopic()), this);
+        }
+        consumer.poll(POLL);
+        owned().forEach(claimFailures::remove);
+        List<SlotWriter> failed = failed();
+        for (SlotWriter writer : failed) {
+            String reason = String.valueOf(writer.problem());
+            if (!reason.equals(claimFailures.put(writer.slot(), reason))) {
+                log.warn("Kafka engine: {}; retrying", reason);
+            }
+        }
+        if (!failed.isEmpty()) {
+            // Kafka accepts this only from a current member. Without that proof, a claim could fence the rightful
+            // owner.
+            consumer.commitSync(
+                    Map.of(
+                            new TopicPartition(
+                                    context.slotsTopic(), failed.get(0).slot()),
+                            new OffsetAndMetadata(0)),
+                    REQUEST_TIMEOUT);
+            failed.forEach(writer -> claim(writer.slot()));
+        }
+    }
+
+    private synchronized List<SlotWriter> failed() {
+        return leaving
+                ? List.of()
+                : assigned.values().stream().filter(SlotWriter::hasEnded).toList();
+    }
+
+    private synchronized void claim(int slot) {
+        if (!leaving) {
+            SlotWriter writer = new SlotWriter(slot, context);
+            assigned.put(slot, writer);
+            writer.start();
+        }
+    }
+
+    @Override
+    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+        KafkaConsumer<byte[], byte[]> member = Objects.requireNonNull(consumer);
+        member.pause(partitions);
+        for (TopicPartition partition : partitions) {
+            // Nothing is read, so the position needs no lookup.
+            member.seek(partition, 0);
+            claim(partition.partition());
+        }
+        joined = true;
+    }
+
+    @Override
+    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+        release(partitions.stream().map(TopicPartition::partition).toList());
+    }
+
+    @Override
+    public void onPartitionsLost(Collection<TopicPartition> partitions) {
+        log.warn(
+                "Kafka removed this instance from the consumer group; stopping its bridges and queues until it has rejoined");
+        partitions.forEach(partition -> drop(partition.partition()));
+    }
+
+    private void release(List<Integer> slots) {
+        List<CompletableFuture<Void>> released = slots.stream()
+                .map(assigned::get)
+                .filter(Objects::nonNull)
+                .map(SlotWriter::release)
+                .toList();
+        if (!released.isEmpty()) {
+            context.changed().run();
+            ParallelTasks.await(released, RELEASE_TIMEOUT);
+            slots.forEach(this::drop);
+            beforeHandover.run();
+            log.info("Slots {}: handed over", slots);
+        }
+    }
+
+    private void drop(int slot) {
+        claimFailures.remove(slot);
+        SlotWriter writer = assigned.remove(slot);
+        if (writer != null) {
+            writer.abandon("slot " + slot + " is no longer assigned to this instance");
+        }
+    }
+
+    private void leaveGroup() {
+        if (consumer != null) {
+            consumer.close(CloseOptions.timeout(REQUEST_TIMEOUT));
+        }
+    }
+
+    /** Hands over all slots, so that the others need not wait for the session timeout. */
+    @Override
+    public void close() {
+        synchronized (this) {
+            leaving = true;
+        }
+        release(List.copyOf(assigned.keySet()));
+        worker.close();
+    }
+}

@@ -1,0 +1,70 @@
+package dev.mqttdq.store.kafka;
+
+import dev.mqttdq.loop.Lease;
+import dev.mqttdq.store.StorageException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/** The coordinator's periodic work: it adds slots, deletes unused topics, and rechecks topic settings. Runs on one worker. */
+final class TopicMaintenance implements Runnable {
+    private final Topics topics;
+    private final Units units;
+    private final SlotGroup group;
+    private final Deque<String> unchecked = new ArrayDeque<>();
+    private final Map<String, String> problems = new ConcurrentSkipListMap<>();
+    private int slots = 1;
+
+    TopicMaintenance(Topics topics, Units units, SlotGroup group) {
+        this.topics = topics;
+        this.units = units;
+        this.group = group;
+    }
+
+    /** Topics that went missing or became unsafe while in use. Any thread may call. */
+    List<String> problems() {
+        return List.copyOf(problems.values());
+    }
+
+    @Override
+    public void run() {
+        if (!group.owns(UnitTable.FIRST_SLOT)) {
+            problems.clear();
+            return;
+        }
+        UnitTable table = units.table();
+        if (table.slotCount() > slots) {
+            topics.grow(topics.slots, table.slotCount());
+            slots = table.slotCount();
+        }
+        checkNextTopic(table.topics());
+        if (!table.trash().isEmpty()) {
+            table.trash().forEach(topics::delete);
+            KafkaErrors.await(units.update(Lease.PERMANENT, next -> next.trash().removeAll(table.trash())));
+        }
+    }
+
+    private void checkNextTopic(Set<String> inUse) {
+        problems.keySet().retainAll(inUse);
+        unchecked.retainAll(inUse);
+        if (unchecked.isEmpty()) {
+            unchecked.addAll(inUse);
+        }
+        // One failing topic is checked every time, so that its warning ends soon after the repair.
+        problems.keySet().stream().findFirst().ifPresent(this::check);
+        Optional.ofNullable(unchecked.poll()).ifPresent(this::check);
+    }
+
+    private void check(String topic) {
+        try {
+            topics.verifyLog(topic);
+            problems.remove(topic);
+        } catch (StorageException e) {
+            problems.put(topic, String.valueOf(e.getMessage()));
+        }
+    }
+}

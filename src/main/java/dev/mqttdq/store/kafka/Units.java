@@ -1,0 +1,136 @@
+package dev.mqttdq.store.kafka;
+
+import dev.mqttdq.config.EngineSettings;
+import dev.mqttdq.loop.Lease;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.PartitionQueues;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.kafka.UnitTable.Unit;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads and changes the {@link UnitTable}. Only a unit's owner can change its entry. Thread-safe. */
+final class Units {
+    private static final Logger log = LoggerFactory.getLogger(Units.class);
+    private static final int READABLE_ID_LENGTH = 60;
+
+    private final EngineSettings settings;
+    private final KafkaCatalog catalog;
+    private final SlotGroup group;
+    private final Set<String> placing = ConcurrentHashMap.newKeySet();
+    private volatile UnitTable table = UnitTable.decode(Optional.empty());
+    private long revision = -1;
+
+    Units(EngineSettings settings, KafkaCatalog catalog, SlotGroup group) {
+        this.settings = settings;
+        this.catalog = catalog;
+        this.group = group;
+    }
+
+    /** Called by the thread that follows the catalog. */
+    void refresh() {
+        long stored = catalog.revision(UnitTable.KEY);
+        if (stored != revision) {
+            table = UnitTable.decode(catalog.read(UnitTable.KEY));
+            revision = stored;
+        }
+    }
+
+    UnitTable table() {
+        return table;
+    }
+
+    @Nullable
+    Unit find(LogId root) {
+        return table.units().get(root.location());
+    }
+
+    Unit get(LogId root) {
+        return Optional.ofNullable(find(root)).orElseThrow(() -> notOwned(root));
+    }
+
+    SlotWriter writer(LogId root) {
+        return Optional.ofNullable(group.writer(get(root).slot())).orElseThrow(() -> notOwned(root));
+    }
+
+    private static StorageException notOwned(LogId root) {
+        return new StorageException(StorageException.Kind.IO, "this instance does not own " + root);
+    }
+
+    /** Does not block. */
+    void place(LogId root, boolean pinned) {
+        String key = root.location();
+        if (find(root) != null || !placing.add(key)) {
+            return;
+        }
+        String readable =
+                key.substring(0, Math.min(key.length(), READABLE_ID_LENGTH)).replaceAll("[^A-Za-z0-9]", "-");
+        String id = settings.deployment() + "." + readable + "-"
+                + UUID.randomUUID().toString().substring(0, 8);
+        update(
+                        Lease.PERMANENT,
+                        next -> next.units()
+                                .putIfAbsent(
+                                        key,
+                                        new Unit(
+                                                id,
+                                                pinned ? UnitTable.FIRST_SLOT : next.leastUsedSlot(settings.maxSlots()),
+                                                0,
+                                                List.of(),
+                                                null)))
+                .whenComplete((done, failure) -> {
+                    placing.remove(key);
+                    if (failure != null) {
+                        log.debug("Cannot place {}; the caller retries", root, failure);
+                    }
+                });
+    }
+
+    /**
+     * Changes a local unit, and blocks until that is committed.
+     *
+     * @param change returns null to remove the unit; may modify the rest of the table
+     */
+    void change(LogId root, BiFunction<Unit, UnitTable, @Nullable Unit> change) {
+        SlotWriter writer = writer(root);
+        PartitionQueues.await(update(writer, next -> {
+            Unit unit = next.units().get(root.location());
+            if (unit == null || unit.slot() != writer.slot()) {
+                throw notOwned(root);
+            }
+            Set<String> before = next.topics();
+            Unit changed = change.apply(unit, next);
+            next.units().compute(root.location(), (key, old) -> changed);
+            next.trash().addAll(before);
+            next.trash().removeAll(next.topics());
+        }));
+    }
+
+    /** Deletes a unit with its topics and documents, if it exists. */
+    void delete(LogId root) {
+        if (find(root) != null) {
+            catalog.deleteAll(root + "/", writer(root));
+            change(root, (unit, next) -> null);
+        }
+    }
+
+    CompletableFuture<Void> update(Lease guard, Consumer<UnitTable> change) {
+        return catalog.update(
+                UnitTable.KEY,
+                stored -> {
+                    UnitTable next = UnitTable.decode(stored);
+                    change.accept(next);
+                    return next.encode();
+                },
+                guard);
+    }
+}

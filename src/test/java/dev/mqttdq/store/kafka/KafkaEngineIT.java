@@ -1,0 +1,203 @@
+package dev.mqttdq.store.kafka;
+
+import static dev.mqttdq.store.kafka.KafkaTestEngines.connected;
+import static dev.mqttdq.store.kafka.KafkaTestEngines.owned;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.loop.Lease;
+import dev.mqttdq.store.AppendListener;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.PartitionId;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.PartitionQueues;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.QueueCounters;
+import dev.mqttdq.store.QueueFixture;
+import dev.mqttdq.testkit.KafkaCluster;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.ssl.DefaultSslBundleRegistry;
+
+/** The engine on a real Kafka node. */
+@Tag("system")
+class KafkaEngineIT {
+    private final KafkaCluster kafka = KafkaCluster.shared();
+    private final String deployment = "engine-" + UUID.randomUUID();
+    private final KafkaEngine engine = connected(deployment);
+    private final LogId unit = owned(engine, engine.queueLog("q"));
+    private final QueueCounters counters = new QueueCounters();
+
+    @AfterEach
+    void close() {
+        engine.close();
+    }
+
+    private PartitionQueue open() {
+        return PartitionQueues.await(new PartitionQueues(engine.logs(), InstantSource.system(), System::nanoTime)
+                .begin(unit, new PartitionId("q", 0), PartitionSettings.UNLIMITED, counters, false));
+    }
+
+    private static CompletableFuture<Void> append(PartitionQueue queue, int bytes) {
+        CompletableFuture<Void> stored = new CompletableFuture<>();
+        queue.append(QueueFixture.message(new byte[bytes]), AppendListener.of(stored));
+        return stored.orTimeout(1, TimeUnit.MINUTES);
+    }
+
+    private TopicPartition fill(int count, int bytes) {
+        try (PartitionQueue queue = open()) {
+            IntStream.range(0, count).forEach(any -> append(queue, bytes).join());
+        }
+        return new TopicPartition(engine.units.get(unit).topics().get(0), 0);
+    }
+
+    private void setRetention(TopicPartition partition, String millis) {
+        KafkaCluster.get(kafka.admin()
+                .incrementalAlterConfigs(Map.of(
+                        new ConfigResource(ConfigResource.Type.TOPIC, partition.topic()),
+                        List.of(new AlterConfigOp(new ConfigEntry("retention.ms", millis), AlterConfigOp.OpType.SET))))
+                .all());
+    }
+
+    private KafkaProducer<byte[], byte[]> rival(String name) {
+        KafkaProducer<byte[], byte[]> producer = new KafkaClients(
+                        KafkaTestEngines.settings(deployment), new DefaultSslBundleRegistry())
+                .transactionalProducer(name);
+        producer.initTransactions();
+        return producer;
+    }
+
+    @Test
+    void concurrentCatalogUpdatesAreAtomic() {
+        try (KafkaEngine second = connected(deployment);
+                KafkaEngine third = connected(deployment)) {
+            Stream.of(engine, second, third)
+                    .map(one -> CompletableFuture.runAsync(
+                            () -> IntStream.range(0, 15)
+                                    .forEach(any -> one.catalog()
+                                            .update("count", stored -> new byte[stored.orElse(new byte[0]).length + 1])
+                                            .join()),
+                            task -> new Thread(task).start()))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            await().untilAsserted(() ->
+                    assertThat(second.catalog().read("count").orElseThrow()).hasSize(45));
+            engine.catalog().append("days/1", new byte[] {1});
+            second.catalog().append("days/1", new byte[] {2});
+            await().untilAsserted(() ->
+                    assertThat(third.catalog().read("days/1").orElse(null)).containsExactlyInAnyOrder(1, 2));
+            third.catalog().delete("days/1");
+            assertThat(third.catalog().list("days")).isEmpty();
+        }
+    }
+
+    @Test
+    void aFencedOwnerStoresAndDeletesNothing() {
+        fill(1, 10);
+        Lease lease = Objects.requireNonNull(engine.ownership().lease(unit));
+        CompletableFuture<Void> refused;
+        try (PartitionQueue queue = open()) {
+            rival("slot-0").close();
+            assertThatThrownBy(() -> engine.units
+                            .update(lease, table -> table.units().clear())
+                            .join())
+                    .hasMessageContaining("fenced");
+            refused = append(queue, 10);
+            assertThat(lease.confirm()).isCompletedExceptionally();
+        }
+        assertThat(refused).isCompletedExceptionally();
+        assertThat(engine.ownership().lease(owned(engine, unit))).isNotSameAs(lease);
+        try (PartitionQueue queue = open()) {
+            assertThat(queue.snapshot().messages()).isOne();
+        }
+    }
+
+    @Test
+    void transactionsThatADeadOwnerLeftOpenAreDiscarded() {
+        TopicPartition partition = fill(2, 10);
+        Lease lease = Objects.requireNonNull(engine.ownership().lease(unit));
+        for (String name : List.of("catalog", "slot-0")) {
+            KafkaProducer<byte[], byte[]> dead = rival(name);
+            dead.beginTransaction();
+            KafkaErrors.await(dead.send(
+                    name.equals("catalog")
+                            ? new CatalogView(engine.topics.catalog).record(UnitTable.KEY, null, true)
+                            : Entry.split(partition, Entry.Type.GROUP, new byte[9])
+                                    .get(0)));
+            dead.close(Duration.ZERO);
+        }
+        await().until(() -> lease.problem() != null);
+        owned(engine, unit);
+        try (PartitionQueue queue = open()) {
+            assertThat(queue.browse(0, 10, 1_000).join()).hasSize(2);
+        }
+    }
+
+    @Test
+    void unsafeTopicSettingsAreNamedAndWorkResumesAfterTheRepair() {
+        TopicPartition partition = fill(1, 10);
+        setRetention(partition, "604800000");
+        await().untilAsserted(
+                        () -> assertThat(engine.warnings()).anyMatch(warning -> warning.contains(partition.topic())));
+        try (PartitionQueue queue = open()) {
+            assertThat(queue.snapshot().problem()).contains("retention.ms is 604800000 and must be -1");
+            CompletableFuture<Void> stored = append(queue, 10);
+            setRetention(partition, "-1");
+            stored.join();
+            assertThat(queue.snapshot().messages()).isEqualTo(2);
+        }
+        await().until(() -> engine.warnings().isEmpty());
+    }
+
+    @Test
+    void aMissingTopicIsAnErrorAndNotAnEmptyQueue() {
+        TopicPartition partition = fill(1, 10);
+        engine.close();
+        KafkaCluster.get(kafka.admin().deleteTopics(List.of(partition.topic())).all());
+        try (KafkaEngine next = connected(deployment)) {
+            assertThatThrownBy(() -> next.logs().open(owned(next, unit), PartitionSettings.UNLIMITED, Runnable::run))
+                    .hasMessageContainingAll(partition.topic(), "missing");
+        }
+    }
+
+    @Test
+    void externallyDeletedRecordsAreCountedAndTheRestIsDelivered() {
+        TopicPartition partition = fill(20, 300_000);
+        engine.topics.trim(partition, 8).toCompletableFuture().join();
+        try (PartitionQueue queue = open()) {
+            assertThat(queue.browse(0, 100, Long.MAX_VALUE).join()).hasSize(17);
+            await().until(() -> counters.drop(DropReason.CORRUPT) == 3);
+            assertThat(queue.snapshot().problem()).contains("3 messages are lost");
+        }
+    }
+
+    @Test
+    void aLargeMessageIsStoredAndItsSpaceIsFreed() {
+        TopicPartition partition = fill(1, 15 << 20);
+        try (PartitionQueue queue = open()) {
+            assertThat(queue.browse(0, 1, 1).join().get(0).message().payload().length)
+                    .isEqualTo(15 << 20);
+            queue.delete(List.of(0L)).join();
+            await().until(() -> engine.topics.offset(partition, OffsetSpec.earliest()) > 30);
+        }
+    }
+}

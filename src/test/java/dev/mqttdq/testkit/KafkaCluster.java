@@ -1,0 +1,259 @@
+package dev.mqttdq.testkit;
+
+import static org.awaitility.Awaitility.await;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.FileSystemUtils;
+
+/** Real Kafka nodes as child JVMs, from Maven artifacts. Failure detection keeps Kafka's defaults. Logs go to target/service-logs. */
+public final class KafkaCluster implements AutoCloseable {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static @Nullable KafkaCluster shared;
+
+    private final String host;
+    private final Path directory;
+    private final List<Node> nodes = new ArrayList<>();
+    private final Admin admin;
+
+    /** One broker and controller. Clients that bootstrap through its proxy use the proxies of all nodes. */
+    private final class Node {
+        final int id = nodes.size();
+        final int port = Ports.free();
+        final int controllerPort = Ports.free();
+        final int proxiedPort = Ports.free();
+        final TcpProxy proxy = TcpProxy.to(proxiedPort);
+        final Path file = directory.resolve(id + ".properties");
+        volatile @Nullable Process process;
+
+        Process java(String... arguments) {
+            List<String> command = new ArrayList<>(ServiceProcess.java());
+            command.addAll(List.of(
+                    "-Xms256m", "-Xmx384m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", classPath()));
+            command.addAll(List.of(arguments));
+            return run(command, "kafka-" + port);
+        }
+    }
+
+    /** @param settings further lines of each node's properties; the second listener is named PROXIED */
+    public KafkaCluster(String host, int size, String... settings) {
+        try {
+            directory = Files.createTempDirectory("kafka");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        IntStream.range(0, size).forEach(any -> nodes.add(new Node()));
+        this.host = host;
+        String voters = join(node -> node.id + "@127.0.0.1:" + node.controllerPort);
+        for (Node node : nodes) {
+            WholeFile.write(
+                    node.file,
+                    """
+                    process.roles=broker,controller
+                    node.id=%1$d
+                    controller.quorum.voters=%2$s
+                    controller.listener.names=CONTROLLER
+                    listeners=PLAINTEXT://%3$s,CONTROLLER://127.0.0.1:%4$d,PROXIED://127.0.0.1:%5$d
+                    advertised.listeners=PLAINTEXT://%3$s,PROXIED://%6$s
+                    listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,PROXIED:PLAINTEXT
+                    log.dirs=%7$s
+                    offsets.topic.num.partitions=1
+                    offsets.topic.replication.factor=%8$d
+                    transaction.state.log.num.partitions=1
+                    transaction.state.log.replication.factor=%8$d
+                    transaction.state.log.min.isr=%9$d
+                    group.initial.rebalance.delay.ms=0
+                    log.cleaner.dedupe.buffer.size=4194304
+                    """.formatted(
+                                            node.id,
+                                            voters,
+                                            host + ":" + node.port,
+                                            node.controllerPort,
+                                            node.proxiedPort,
+                                            node.proxy.address(),
+                                            directory
+                                                    .resolve("data-" + node.id)
+                                                    .toString()
+                                                    .replace(File.separatorChar, '/'),
+                                            size,
+                                            Math.min(2, size))
+                            + String.join("\n", settings));
+        }
+        admin = Admin.create(
+                Map.of("bootstrap.servers", servers(), "request.timeout.ms", 3_000, "default.api.timeout.ms", 15_000));
+        Runtime.getRuntime().addShutdownHook(new Thread(this::close));
+        String clusterId = Uuid.randomUuid().toString();
+        nodes.stream()
+                .map(node ->
+                        node.java("kafka.tools.StorageTool", "format", "-t", clusterId, "-c", node.file.toString()))
+                .toList()
+                .forEach(KafkaCluster::awaitSuccess);
+        startAll();
+    }
+
+    public static KafkaCluster of(int size, String... settings) {
+        return new KafkaCluster("127.0.0.1", size, settings);
+    }
+
+    /** One node for all tests of this JVM, which use distinct engine names. */
+    public static synchronized KafkaCluster shared() {
+        if (shared == null) {
+            shared = of(1);
+        }
+        return shared;
+    }
+
+    private static synchronized String classPath() {
+        Path pom = Path.of("src", "test", "kafka", "pom.xml");
+        Path file = Path.of("target", "kafka.classpath").toAbsolutePath();
+        if (file.toFile().lastModified() < pom.toFile().lastModified()) {
+            String maven = Path.of(File.separatorChar == '/' ? "mvnw" : "mvnw.cmd")
+                    .toAbsolutePath()
+                    .toString();
+            awaitSuccess(run(
+                    List.of(
+                            maven,
+                            "-B",
+                            "-f",
+                            pom.toString(),
+                            "dependency:build-classpath",
+                            "-Dmdep.regenerateFile",
+                            "-Dmdep.outputFile=" + file),
+                    "kafka-classpath"));
+        }
+        try {
+            return Files.readString(file).strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Process run(List<String> command, String name) {
+        try {
+            Path log =
+                    Files.createDirectories(Path.of("target", "service-logs")).resolve(name + ".log");
+            return new ProcessBuilder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                    .start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void awaitSuccess(Process process) {
+        if (process.onExit().join().exitValue() != 0) {
+            throw new IllegalStateException("cannot set up Kafka; see target/service-logs/kafka-*.log");
+        }
+    }
+
+    private String join(Function<Node, String> part) {
+        return nodes.stream().map(part).collect(Collectors.joining(","));
+    }
+
+    public String servers() {
+        return join(node -> host + ":" + node.port);
+    }
+
+    public String proxiedServers() {
+        return join(node -> node.proxy.address());
+    }
+
+    public List<TcpProxy> proxies() {
+        return nodes.stream().map(node -> node.proxy).toList();
+    }
+
+    public Admin admin() {
+        return admin;
+    }
+
+    /** Makes a service an instance of the deployment with this name. */
+    public ServiceProcess.Builder configure(ServiceProcess.Builder service, String deployment, String node) {
+        return service.property("mqtt-dq.node-name", node)
+                .property("mqtt-dq.engine.type", "kafka")
+                .property("mqtt-dq.engine.name", deployment)
+                .property("mqtt-dq.engine.address", "127.0.0.1:" + service.port())
+                .property("mqtt-dq.engine.kafka.bootstrap_servers", servers())
+                .property("mqtt-dq.engine.kafka.replication_factor", Integer.toString(nodes.size()));
+    }
+
+    public static <T> T get(KafkaFuture<T> result) {
+        return result.toCompletionStage().toCompletableFuture().join();
+    }
+
+    public List<String> topics(String prefix) {
+        return get(admin.listTopics(new ListTopicsOptions().listInternal(true)).names()).stream()
+                .filter(topic -> topic.startsWith(prefix))
+                .sorted()
+                .toList();
+    }
+
+    private Stream<TopicPartitionInfo> partitions(String prefix) {
+        return get(admin.describeTopics(topics(prefix)).allTopicNames()).values().stream()
+                .flatMap(topic -> topic.partitions().stream());
+    }
+
+    /** Starts the nodes that are down, and waits until all replicas are in sync. */
+    public void startAll() {
+        nodes.stream()
+                .filter(node -> node.process == null)
+                .forEach(node -> node.process = node.java("kafka.Kafka", node.file.toString()));
+        await("Kafka listens")
+                .atMost(PATIENCE)
+                .until(() -> nodes.stream().allMatch(node -> Ports.accepts(node.proxiedPort)));
+        await("Kafka is in sync")
+                .atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(500))
+                .ignoreExceptions()
+                .until(() -> get(admin.describeCluster().nodes()).size() == nodes.size()
+                        && partitions("")
+                                .allMatch(partition -> partition.isr().size()
+                                        == partition.replicas().size()));
+    }
+
+    /** Kills the node that every commit depends on. */
+    public void killTransactionCoordinator() {
+        kill(nodes.get(partitions("__transaction_state")
+                .findFirst()
+                .orElseThrow()
+                .leader()
+                .id()));
+    }
+
+    public void killAll() {
+        nodes.forEach(KafkaCluster::kill);
+    }
+
+    private static void kill(Node node) {
+        Process process = node.process;
+        if (process != null) {
+            Signals.kill(process);
+            node.process = null;
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        admin.close(Duration.ZERO);
+        killAll();
+        proxies().forEach(TcpProxy::close);
+        FileSystemUtils.deleteRecursively(directory.toFile());
+    }
+}
