@@ -83,6 +83,8 @@ logging:
     # Of a start, the log says what an operator needs, in a few lines.
     org.springframework: warn
     org.apache: warn
+    # The clients log every retry. The engine reports each lasting failure once, with its remedy.
+    org.apache.kafka: "off"
     # Spring Integration's name for its start.
     dev.mqttdq.ingress.IngressAdapter: warn
     # What is wrong with a request, its sender is told; anybody could fill the log with it.

@@ -107,6 +107,11 @@ function App() {
         <strong>Some nodes did not respond.</strong>
         <span>${data.cluster.failed_nodes.map(node => `${node.node}: ${node.reason}`).join(' · ')}</span>
       </div>`}
+    ${data?.cluster.engine_problems && html`
+      <div class="banner bad" role="alert">
+        <strong>The Kafka engine needs attention.</strong>
+        <span>${data.cluster.engine_problems.join(' · ')}</span>
+      </div>`}
     ${data?.config.last_reload.problems.length > 0 && html`<${ConfigBanner} config=${data.config} />`}
     ${page === 'config' && data?.config.warnings && html`
       <details class="banner warn">

@@ -69,6 +69,7 @@ function Head({bridge, settings, act}) {
         <h1 tabindex="-1">${name}</h1>
         <${StatusPill} status=${state(bridge)} paused=${paused} />
         ${bridge.runtime_state === 'degraded' && !bridge.starting && html`<span class="pill error">degraded</span>`}
+        ${bridge.owner && html`<span class="muted">owner: ${bridge.owner}</span>`}
         <span class="spacer"></span>
         <a class="button change" href=${`#/config/bridges/${encodeURIComponent(name)}`}>Edit</a>
         ${bridge.config_state === 'enabled' && html`

@@ -6,17 +6,25 @@ import dev.mqttdq.store.Engine;
 import dev.mqttdq.store.MessageClock;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.disk.DiskEngine;
+import dev.mqttdq.store.disk.MigrationMarker;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Chooses the storage engine; no other class outside the engines knows which one runs. */
+/** Chooses the storage engine. With the disk engine, no Kafka class is loaded. */
 @Configuration(proxyBeanMethods = false)
 class StorageConfiguration {
 
     @Bean
-    Engine engine(ConfigurationService configurations) {
+    Engine engine(ConfigurationService configurations, ConfigurableApplicationContext context, LongSupplier nanoTime) {
+        MigrationMarker migration = new MigrationMarker(configurations.current().dataDir());
+        if (configurations.current().engine().isShared()) {
+            migration.requireNothingLeftBehind();
+            return KafkaEngineLifecycle.create(configurations.current(), context, nanoTime);
+        }
+        migration.requireAbsent();
         return new DiskEngine(configurations.current(), InstantSource.system());
     }
 
@@ -27,7 +35,9 @@ class StorageConfiguration {
 
     @Bean
     MessageClock messageClock(Catalog catalog, LongSupplier nanoTime) {
-        return new MessageClock(InstantSource.system(), nanoTime, catalog);
+        return catalog.isShared()
+                ? new MessageClock(InstantSource.system())
+                : new MessageClock(InstantSource.system(), nanoTime, catalog);
     }
 
     @Bean

@@ -21,6 +21,8 @@ public final class PluginApi {
 
     public static final String JSON = "application/json; charset=utf-8";
 
+    public static final String RETRY_AFTER_SECONDS = "2";
+
     private PluginApi() {}
 
     public static <T> ResponseEntity<T> json(T body) {
@@ -28,9 +30,11 @@ public final class PluginApi {
     }
 
     public static <T> ResponseEntity<T> json(HttpStatus status, T body) {
-        return ResponseEntity.status(status)
-                .header(HttpHeaders.CONTENT_TYPE, JSON)
-                .body(body);
+        ResponseEntity.BodyBuilder response = ResponseEntity.status(status).header(HttpHeaders.CONTENT_TYPE, JSON);
+        if (status == HttpStatus.SERVICE_UNAVAILABLE) {
+            response.header(HttpHeaders.RETRY_AFTER, RETRY_AFTER_SECONDS);
+        }
+        return response.body(body);
     }
 
     /** Fields come in the order in which they are put. */
@@ -40,12 +44,13 @@ public final class PluginApi {
 
     /** How complete the answers of the nodes are. */
     public static ObjectNode cluster(ClusterView view) {
-        return object().put("complete", view.complete())
+        ObjectNode cluster = object().put("complete", view.complete())
                 .putPOJO(
                         "responded_nodes",
                         view.responded().stream().map(NodeView::node).toList())
                 .putPOJO("failed_nodes", view.failed())
                 .put("timeout_ms", view.timeout().toMillis());
+        return view.engineProblems().isEmpty() ? cluster : cluster.putPOJO("engine_problems", view.engineProblems());
     }
 
     /** What is wrong with a configuration, one line each. */

@@ -15,6 +15,7 @@ import dev.mqttdq.ingress.LocalSubscription;
 import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.lifecycle.Running;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.Lease;
 import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SessionRuntime;
@@ -72,14 +73,15 @@ final class Bridge implements Running {
             @Nullable String node,
             Partitions partitions,
             BridgeCounters counters,
-            BridgeContext context) {
+            BridgeContext context,
+            Lease lease) {
         this.settings = settings;
         this.counters = counters;
         this.context = context;
         this.partitions = partitions;
         String name = settings.name();
         ingressLoop = context.network().ingressLoop(name, context.nanoTime());
-        SessionRuntime runtime = new SessionRuntime(ingressLoop, context.network(), context.wallClock());
+        SessionRuntime runtime = new SessionRuntime(ingressLoop, context.network(), context.wallClock(), lease);
         DirectChannel channel = new DirectChannel();
         IntegrationFlow sending = IntegrationFlow.from(channel)
                 .handle(new RemotePublisher(), endpoint -> endpoint.advice(new RetryAdvice()))
@@ -172,8 +174,10 @@ final class Bridge implements Running {
 
     /** Stops sending, or goes on; messages collect on disk meanwhile. */
     void pause(boolean paused) {
-        this.paused = paused;
-        connectors.pause(paused);
+        if (this.paused != paused) {
+            this.paused = paused;
+            connectors.pause(paused);
+        }
     }
 
     @Override

@@ -43,7 +43,9 @@ class BridgeConfiguration {
                 clock,
                 network,
                 new RemoteLinks(),
-                new SourceSessions(configurations::current));
+                new SourceSessions(
+                        configurations::current,
+                        bridge -> engine.ownership().isLocal(engine.bridgeLogs().root(bridge))));
         return new BridgeManager(configurations, context, Times.DEFAULT);
     }
 

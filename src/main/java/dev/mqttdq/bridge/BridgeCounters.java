@@ -170,7 +170,12 @@ final class BridgeCounters {
                 (long) Math.ceil(flow.rttNanos() / 1e6),
                 flow.window(),
                 bytesSent.sum(),
-                flow.bottleneck());
+                flow.bottleneck(),
+                null);
+    }
+
+    void restarted() {
+        losses.restart(nanoTime.getAsLong());
     }
 
     /** The bridge is configured no longer. */

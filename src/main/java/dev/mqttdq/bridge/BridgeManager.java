@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Problem;
@@ -8,6 +9,7 @@ import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.OrphanQueue;
 import dev.mqttdq.store.PartitionId;
@@ -15,10 +17,15 @@ import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
+import dev.mqttdq.store.StorageException;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,7 +64,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private void addMissing(Configuration configuration) {
         configuration.bridges().keySet().stream()
                 .filter(name -> !all().containsKey(name))
-                .forEach(name -> add(new ManagedBridge(name, configuration, context, this::isEnding)));
+                .forEach(name -> add(new ManagedBridge(name, configuration, context, this::isEnding, this::isCoupled)));
     }
 
     @Override
@@ -87,6 +94,40 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         return drains.update(removed, brokers);
     }
 
+    /** Shared connections, byte rates and priorities are coordinated within one process. */
+    private boolean isCoupled(BridgeSettings bridge) {
+        BrokerSettings remote = bridge.remote();
+        return remote.connections() > 0
+                || remote.link().maxBytesPerSecond() > 0
+                || remote.link().clientid() != null
+                || bridge.source().link().clientid() != null
+                || followed().bridges().values().stream()
+                        .anyMatch(other -> other.priority() != bridge.priority()
+                                && other.remote().key().equals(remote.key()));
+    }
+
+    @Override
+    protected String sharedSettings(Configuration configuration) {
+        return configuration.bridges().values().stream()
+                .map(bridge -> Arrays.asList(
+                                bridge.name(),
+                                bridge.enable(),
+                                bridge.renamedFrom(),
+                                bridge.source().server(),
+                                bridge.source().clientidPrefix(),
+                                bridge.filterTopic().all().stream()
+                                        .map(TopicFilter::value)
+                                        .toList())
+                        .toString())
+                .collect(Collectors.joining());
+    }
+
+    @Override
+    protected boolean refresh() {
+        all().values().forEach(ManagedBridge::applyPause);
+        return true;
+    }
+
     @Override
     protected void stopDraining() {
         drains.stop();
@@ -107,7 +148,29 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     @Override
     public List<BridgeSnapshot> bridges() {
-        return all().values().stream().map(ManagedBridge::snapshot).toList();
+        return all().values().stream()
+                .filter(ManagedBridge::isReportedHere)
+                .map(ManagedBridge::snapshot)
+                .toList();
+    }
+
+    @Override
+    public List<BridgeSnapshot> allExcept(Set<String> reported) {
+        return all().values().stream()
+                .filter(bridge -> !reported.contains(bridge.name()))
+                .map(ManagedBridge::snapshot)
+                .toList();
+    }
+
+    @Override
+    public Optional<LogId> unit(String name) {
+        ManagedBridge bridge = all().get(name);
+        return bridge == null
+                ? orphans().stream()
+                        .filter(orphan -> orphan.bridge().equals(name))
+                        .map(OrphanQueue::directory)
+                        .findFirst()
+                : Optional.of(bridge.directory()).filter(unit -> bridge.isWanted());
     }
 
     @Override
@@ -206,6 +269,11 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     /** While no bridge can take them up again. */
     private void forOrphans(List<OrphanQueue> orphans, Consumer<LogId> action) {
         change(() -> {
+            if (!isAgreed()) {
+                throw new StorageException(
+                        StorageException.Kind.LOCKED,
+                        "the bridge may still be configured at another instance; retry when all have the same configuration");
+            }
             drains.stop();
             List<LogId> inUse = inUse();
             orphans.stream()

@@ -2,9 +2,12 @@ package dev.mqttdq.bridge;
 
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.lifecycle.ScaleDown;
+import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.OrphanQueue;
 import dev.mqttdq.store.StorageException;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * The bridges of this instance, and what an operator may do to them while it runs. Nothing of it changes the configuration. Any
@@ -13,12 +16,18 @@ import java.util.List;
  */
 public interface BridgeOperations {
 
-    /** Every configured bridge, disabled ones too, by name. */
+    /** Every configured bridge that no other instance owns, disabled ones too, by name. */
     List<BridgeSnapshot> bridges();
+
+    /** The configured bridges that are missing from the reports of all nodes. */
+    List<BridgeSnapshot> allExcept(Set<String> reported);
+
+    /** The unit of an enabled or orphaned bridge. */
+    Optional<LogId> unit(String bridge);
 
     /**
      * Stops a bridge from sending; its connections stay, and messages go on collecting on disk. Lasts until
-     * {@link #resume} or the end of the process, through rebuilds too.
+     * {@link #resume} or the end of the process, through rebuilds too. The Kafka engine stores it.
      */
     void pause(String bridge);
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import dev.mqttdq.config.Records;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.ingress.SourceWarning;
@@ -60,6 +61,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param window Messages that may be in flight, over all connections
  * @param bytesSent MQTT bytes written to the remote, without TCP, TLS and WebSocket overhead
  * @param bottleneck What limits the rate at which the backlog drains
+ * @param owner With the Kafka engine, the node that runs it; empty while none does. Absent with the disk engine
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.ALWAYS)
@@ -70,6 +72,7 @@ import tools.jackson.databind.annotation.JsonNaming;
     "name",
     "source",
     "remote",
+    "owner",
     "config_state",
     "runtime_state",
     "status",
@@ -138,7 +141,10 @@ public record BridgeSnapshot(
         long rttMs,
         long window,
         long bytesSent,
-        Bottleneck bottleneck) {
+        Bottleneck bottleneck,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String owner) {
+
+    static final String NO_OWNER = "";
 
     public BridgeSnapshot {
         dropByReason = occurred(dropByReason);
@@ -195,7 +201,21 @@ public record BridgeSnapshot(
                 Math.max(rttMs, other.rttMs),
                 window + other.window,
                 bytesSent + other.bytesSent,
-                bottleneck.or(other.bottleneck));
+                bottleneck.or(other.bottleneck),
+                owner == null ? other.owner : owner);
+    }
+
+    /** Combines two nodes' reports. With shared storage both describe the same messages, so only the owner's counts. */
+    public BridgeSnapshot merge(BridgeSnapshot other) {
+        return owner == null ? plus(other) : lacksOwner() ? other : this;
+    }
+
+    public boolean lacksOwner() {
+        return NO_OWNER.equals(owner);
+    }
+
+    BridgeSnapshot ownedBy(String node) {
+        return Records.copy(BridgeSnapshot.class, this, Map.of("owner", node));
     }
 
     private static <T> @Nullable T either(@Nullable T one, @Nullable T other, BinaryOperator<T> both) {
@@ -254,7 +274,8 @@ public record BridgeSnapshot(
                 0,
                 0,
                 0,
-                Bottleneck.NONE);
+                Bottleneck.NONE,
+                null);
     }
 
     private static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others) {
@@ -272,7 +293,7 @@ public record BridgeSnapshot(
     /** What is noted of those that are not disabled. */
     public static List<History.Sample> samples(List<BridgeSnapshot> bridges) {
         return bridges.stream()
-                .filter(BridgeSnapshot::enabled)
+                .filter(bridge -> bridge.enabled && !bridge.lacksOwner())
                 .map(bridge -> new History.Sample(
                         bridge.name,
                         bridge.enqueue,

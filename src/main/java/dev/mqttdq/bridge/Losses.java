@@ -40,6 +40,12 @@ final class Losses {
         this.counters = counters;
     }
 
+    /** The counters now hold another owner's totals, whose losses are not recent. */
+    synchronized void restart(long nanoTime) {
+        now(nanoTime);
+        reason = null;
+    }
+
     /** @return null where none was lost lately */
     synchronized @Nullable Losing now(long nanoTime) {
         long lost = 0;

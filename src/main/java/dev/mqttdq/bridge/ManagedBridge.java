@@ -7,8 +7,11 @@ import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.ingress.LocalSubscription;
 import dev.mqttdq.ingress.LocalSubscription.Instance;
 import dev.mqttdq.ingress.Selection;
+import dev.mqttdq.lifecycle.Drainable;
 import dev.mqttdq.lifecycle.Managed;
+import dev.mqttdq.lifecycle.UnitState;
 import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.Ownership;
 import dev.mqttdq.store.StorageException;
 import java.time.Instant;
 import java.util.List;
@@ -30,24 +33,33 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
 
     private final String name;
     private final Predicate<LogId> ending;
+    private final Predicate<BridgeSettings> coupled;
     private final BridgeContext context;
     private final BridgeCounters counters;
     private final Trend trend = new Trend();
     private volatile Configuration configuration;
     private volatile LogId directory;
-    private boolean paused;
+    private final UnitState state;
 
     /**
      * @param configuration has a bridge of this name, as all that follow
      * @param ending whether a bridge that had this directory has not ended yet
+     * @param coupled whether a bridge depends on others in the same process
      */
-    ManagedBridge(String name, Configuration configuration, BridgeContext context, Predicate<LogId> ending) {
+    ManagedBridge(
+            String name,
+            Configuration configuration,
+            BridgeContext context,
+            Predicate<LogId> ending,
+            Predicate<BridgeSettings> coupled) {
+        this.coupled = coupled;
         this.name = name;
         this.ending = ending;
         this.configuration = configuration;
         this.context = context;
         counters = new BridgeCounters(name, context.meters(), context.nanoTime());
         directory = ownDirectory();
+        state = new UnitState(context.engine().catalog(), directory, counters.queue());
     }
 
     BridgeSettings settings() {
@@ -92,11 +104,48 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
 
     /** Sends no more, or again; also after a rebuild. */
     void pause(boolean pause) {
-        paused = pause;
+        state.pause(pause);
+        applyPause();
+    }
+
+    /** The flag may have been set at another instance. */
+    void applyPause() {
         Bridge running = running();
         if (running != null) {
-            running.pause(pause);
+            running.pause(state.isPaused());
         }
+    }
+
+    @Override
+    protected UnitState state() {
+        return state;
+    }
+
+    @Override
+    protected void restoreCounters() {
+        super.restoreCounters();
+        counters.restarted();
+    }
+
+    @Override
+    protected boolean needsPinning() {
+        return coupled.test(settings());
+    }
+
+    /** Whether this instance reports it: as its owner, or because it has none. */
+    boolean isReportedHere() {
+        return !ownership().isShared()
+                || isOwned()
+                || ownership().owner(directory) == null
+                || ownership().isLocal(directory);
+    }
+
+    private Ownership ownership() {
+        return context.engine().ownership();
+    }
+
+    private boolean isAgreed() {
+        return ownership().isAgreed(Drainable.Kind.BRIDGE.label());
     }
 
     @Override
@@ -113,7 +162,28 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
     }
 
     BridgeSnapshot snapshot() {
-        return trend.look(present(), context.engine().bridgeLogs().freeBytes(directory), Instant.now());
+        BridgeSnapshot now = !ownership().isShared()
+                ? present()
+                : isOwned() ? present().ownedBy(configuration.nodeName()) : unowned();
+        return trend.look(now, context.engine().bridgeLogs().freeBytes(directory), Instant.now());
+    }
+
+    private BridgeSnapshot unowned() {
+        Ownership.Member owner = ownership().owner(directory);
+        String reason = owner == null || ownership().isLocal(directory)
+                ? ownership().whyUnowned(directory)
+                : "its owner " + owner.node() + " does not respond or does not have it in its configuration";
+        return counters.snapshot(
+                        settings(),
+                        state.isPaused(),
+                        List.of(),
+                        List.of(),
+                        null,
+                        isWanted() ? Local.DISCONNECTED : Local.SUBSCRIBED,
+                        isWanted() ? reason : null,
+                        false,
+                        FlowStats.NONE)
+                .ownedBy(BridgeSnapshot.NO_OWNER);
     }
 
     private BridgeSnapshot present() {
@@ -177,6 +247,11 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         if (queue == null) {
             return;
         }
+        if (!isAgreed()) {
+            throw new StorageException(
+                    StorageException.Kind.LOCKED,
+                    "the rename of '" + former + "' waits until all instances have the same configuration");
+        }
         if (ending.test(queue)) {
             throw new StorageException(StorageException.Kind.LOCKED, "bridge '" + former + "' is still stopping");
         }
@@ -189,8 +264,8 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         counters.found(open.queued());
         open.requireAllOpen();
         String node = configuration.cluster().enabled() ? configuration.nodeName() : null;
-        Bridge bridge = new Bridge(settings(), subscription(), node, open, counters, context);
-        bridge.pause(paused);
+        Bridge bridge = new Bridge(settings(), subscription(), node, open, counters, context, lease());
+        bridge.pause(state.isPaused());
         return bridge;
     }
 
@@ -202,7 +277,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
     /** Purges its queue. */
     @Override
     protected boolean retire() {
-        if (!context.mayPurge().getAsBoolean()) {
+        if (!context.mayPurge().getAsBoolean() || !isAgreed()) {
             return false;
         }
         if (problem() == null && context.engine().bridgeLogs().exists(directory)) {

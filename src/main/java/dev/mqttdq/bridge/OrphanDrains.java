@@ -8,6 +8,7 @@ import dev.mqttdq.ingress.LocalSubscription;
 import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.ParallelTasks;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.ReceiveBudget;
@@ -56,7 +57,7 @@ final class OrphanDrains {
     /** Starts and finishes drains; returns the client IDs of the unfinished ones. */
     List<String> update(List<OrphanQueue> orphans, Collection<BrokerSettings> brokers) {
         for (String bridge : List.copyOf(running.keySet())) {
-            if (Objects.requireNonNull(running.get(bridge)).ingress.state().presence() == Presence.LEFT) {
+            if (Objects.requireNonNull(running.get(bridge)).isOver()) {
                 running.remove(bridge).stop();
             }
         }
@@ -75,11 +76,16 @@ final class OrphanDrains {
     }
 
     private void start(OrphanQueue orphan, BrokerSettings broker, String clientId) {
+        Lease lease = context.engine().ownership().lease(orphan.directory());
+        if (lease == null) {
+            return;
+        }
         try {
             running.computeIfAbsent(
                     orphan.bridge(),
                     bridge -> new Drain(
                             orphan.directory(),
+                            lease,
                             new LocalSubscription(bridge, broker, selections.load(bridge), clientId, null)));
         } catch (RuntimeException e) {
             failures.warn(suppressed -> log.warn(
@@ -98,12 +104,16 @@ final class OrphanDrains {
     private final class Drain {
 
         private final List<PartitionQueue> partitions = new ArrayList<>();
+        private final LogId root;
+        private final Lease lease;
         private final String clientId;
         private final EventLoop loop;
         private final IngressAdapter ingress;
         private final IntegrationFlowRegistration flow;
 
-        Drain(LogId root, LocalSubscription session) {
+        Drain(LogId root, Lease lease, LocalSubscription session) {
+            this.root = root;
+            this.lease = lease;
             clientId = session.clientId();
             String name = session.bridge();
             QueueCounters counters = new QueueCounters();
@@ -125,13 +135,18 @@ final class OrphanDrains {
             ingress = new IngressAdapter(
                     session,
                     context.sessions(),
-                    new SessionRuntime(loop, context.network(), context.wallClock()),
+                    new SessionRuntime(loop, context.network(), context.wallClock(), lease),
                     new ReceiveBudget(context.network().held()::bytes),
                     new EnqueueCounter(name, counters, (message, latency) -> {}, context.nanoTime()));
             flow = context.flows().inbound(name + "-orphan-in", ingress, PartitionChannel.of(partitions));
             context.network().held().join();
             ingress.leave();
             flow.start();
+        }
+
+        boolean isOver() {
+            return ingress.state().presence() == Presence.LEFT
+                    || !lease.equals(context.engine().ownership().lease(root));
         }
 
         void stop() {

@@ -10,6 +10,7 @@ import dev.mqttdq.ingress.IngressState.Presence;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -17,9 +18,12 @@ import java.util.stream.Stream;
 final class SourceSessions {
 
     private final Supplier<Configuration> configuration;
+    private final Predicate<BridgeSettings> isLocal;
     private final Map<String, IngressAdapter> byBridge = new ConcurrentHashMap<>();
 
-    SourceSessions(Supplier<Configuration> configuration) {
+    /** @param isLocal false for a bridge that runs elsewhere; its persistent session keeps the replies */
+    SourceSessions(Supplier<Configuration> configuration, Predicate<BridgeSettings> isLocal) {
+        this.isLocal = isLocal;
         this.configuration = configuration;
     }
 
@@ -53,6 +57,7 @@ final class SourceSessions {
     private Stream<String> subscribersAt(BrokerSettings broker) {
         return configuration.get().bridges().values().stream()
                 .filter(bridge -> bridge.enable() && bridge.source().key().equals(broker.key()))
+                .filter(isLocal)
                 .map(BridgeSettings::name);
     }
 

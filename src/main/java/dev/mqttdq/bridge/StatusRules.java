@@ -62,6 +62,9 @@ public final class StatusRules {
     /** What to do about it, in one sentence; null where there is nothing to do. */
     static @Nullable String advice(BridgeSnapshot bridge) {
         Finding finding = finding(bridge);
+        if (bridge.owner() != null && (finding == Finding.STORE_BROKEN || finding == Finding.STORE_DAMAGED)) {
+            return "Check the Kafka topic named in the error, and who may change it";
+        }
         SourceWarning warning = sourceWarning(bridge);
         if (finding == Finding.SOURCE_WARNING && warning != null) {
             return warning.advice();
@@ -104,6 +107,9 @@ public final class StatusRules {
     static Finding finding(BridgeSnapshot bridge) {
         if (!bridge.enabled()) {
             return anyProblem(bridge) == null ? Finding.DISABLED : Finding.NOT_PURGED;
+        }
+        if (bridge.lacksOwner()) {
+            return Finding.NO_OWNER;
         }
         if (bridge.buffers().stream().anyMatch(BufferSnapshot::broken)) {
             return Finding.STORE_BROKEN;
@@ -257,6 +263,11 @@ public final class StatusRules {
                 StatusRules::anyProblem,
                 "Expected bridge workers are missing",
                 "Fix the reported error; the bridge restarts automatically"),
+        NO_OWNER(
+                BridgeStatus.ERROR,
+                BridgeSnapshot::problem,
+                "No instance runs this bridge",
+                "A takeover needs a few seconds. If this lasts, fix the reported error; the local broker buffers messages meanwhile"),
         STORE_BROKEN(
                 BridgeStatus.ERROR,
                 StatusRules::storeProblem,

@@ -30,7 +30,7 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
     private static final Logger log = LoggerFactory.getLogger(ConfigFileOption.class);
     private static final String PROPERTY = "mqtt-dq.config-file";
     private static final Pattern MANAGED = Pattern.compile(
-            "(?i)mqtt[-_.]?dq[._](bridges|remotes|queues|cluster|kubernetes).*|KUBERNETES_SERVICE_HOST");
+            "(?i)mqtt[-_.]?dq[._](bridges|remotes|queues|cluster|kubernetes|engine[._]kafka).*|KUBERNETES_SERVICE_HOST");
 
     @Override
     public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {

@@ -3,10 +3,14 @@ package dev.mqttdq.cluster;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.queues.QueueRegistry;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.Ownership;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -32,13 +36,14 @@ class ClusterConfiguration {
     private static final String KUBERNETES_DISCOVERY = "org.springframework.cloud.kubernetes.fabric8.discovery.";
 
     @Bean
-    LocalNode localNode(ConfigurationService configurations, BridgeOperations bridges) {
+    LocalNode localNode(ConfigurationService configurations, BridgeOperations bridges, Engine engine) {
         dev.mqttdq.config.Configuration configuration = configurations.current();
         return new LocalNode(
-                configuration.nodeName(),
-                bridges::bridges,
-                InstantSource.system(),
-                configuration.cluster().timeout());
+                        configuration.nodeName(),
+                        bridges::bridges,
+                        InstantSource.system(),
+                        configuration.cluster().timeout())
+                .reporting(engine);
     }
 
     @Bean
@@ -119,9 +124,22 @@ class ClusterConfiguration {
     }
 
     @Bean
-    QueuePeers queuePeers(
-            LocalNode self, ConfigurationService configurations, PeerClient client, LongSupplier nanoTime) {
-        QueuePeers peers = new QueuePeers(self, () -> configurations.current().cluster(), client, nanoTime);
+    BridgeOwners bridgeOwners(Engine engine, BridgeOperations bridges, PeerClient client) {
+        return new BridgeOwners(engine.ownership(), bridges, client);
+    }
+
+    @Bean
+    RemoteQueues queuePeers(
+            LocalNode self,
+            ConfigurationService configurations,
+            PeerClient client,
+            Engine engine,
+            QueueRegistry registry,
+            LongSupplier nanoTime) {
+        Supplier<ClusterSettings> settings = () -> configurations.current().cluster();
+        RemoteQueues peers = engine.ownership().isShared()
+                ? new SharedQueuePeers(self, settings, client, engine, registry, nanoTime)
+                : new QueuePeers(self, settings, client, nanoTime);
         configurations.addListener((before, after, diff) -> peers.refresh());
         return peers;
     }
@@ -129,12 +147,29 @@ class ClusterConfiguration {
     /** Everybody who wants the bridges of all instances gets them from here. */
     @Bean
     @Primary
-    PeerViews peerViews(
+    ClusterViews peerViews(
             LocalNode self,
             ConfigurationService configurations,
             DiscoveredPeers discovered,
             PeerClient client,
+            Engine engine,
+            BridgeOperations bridges,
             LongSupplier nanoTime) {
-        return new PeerViews(self, () -> configurations.current().cluster(), discovered, client, nanoTime);
+        Ownership ownership = engine.ownership();
+        if (!ownership.isShared()) {
+            return new PeerViews(self, () -> configurations.current().cluster(), discovered, client, nanoTime);
+        }
+        PeerViews members = new PeerViews(
+                self,
+                () -> configurations
+                        .current()
+                        .cluster()
+                        .withPeers(ownership.peers().stream()
+                                .map(Ownership.Member::address)
+                                .toList()),
+                discovered,
+                client,
+                nanoTime);
+        return () -> members.current().withUnreported(self.name(), bridges::allExcept);
     }
 }

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -37,6 +38,18 @@ public record ClusterView(List<NodeView> responded, List<FailedNode> failed, Dur
                 responded, Stream.concat(failed.stream(), removed).toList(), timeout);
     }
 
+    /** Adds to one node the bridges that no node reported, so that a bridge does not disappear with its owner. */
+    ClusterView withUnreported(String self, Function<Set<String>, List<BridgeSnapshot>> allExcept) {
+        List<BridgeSnapshot> missing =
+                allExcept.apply(bridges().stream().map(BridgeSnapshot::name).collect(Collectors.toSet()));
+        return new ClusterView(
+                responded.stream()
+                        .map(node -> node.node().equals(self) ? node.with(missing) : node)
+                        .toList(),
+                failed,
+                timeout);
+    }
+
     /** Whether every node answered. */
     public boolean complete() {
         return failed.isEmpty();
@@ -51,16 +64,25 @@ public record ClusterView(List<NodeView> responded, List<FailedNode> failed, Dur
     public List<BridgeSnapshot> bridges() {
         return responded.stream()
                 .flatMap(node -> node.bridges().stream())
-                .collect(
-                        Collectors.toMap(BridgeSnapshot::name, Function.identity(), BridgeSnapshot::plus, TreeMap::new))
+                .collect(Collectors.toMap(
+                        BridgeSnapshot::name, Function.identity(), BridgeSnapshot::merge, TreeMap::new))
                 .values()
                 .stream()
-                .map(bridge -> complete() ? bridge : bridge.plus(BridgeSnapshot.missing(bridge.name())))
+                .map(bridge -> complete() || bridge.owner() != null
+                        ? bridge
+                        : bridge.plus(BridgeSnapshot.missing(bridge.name())))
                 .toList();
     }
 
     /** One bridge, added up; empty where no node has it. */
     public Optional<BridgeSnapshot> bridge(String name) {
         return bridges().stream().filter(bridge -> bridge.name().equals(name)).findFirst();
+    }
+
+    /** Each prefixed with the name of its node. */
+    public List<String> engineProblems() {
+        return responded.stream()
+                .flatMap(node -> node.engineProblems().stream().map(problem -> node.node() + ": " + problem))
+                .toList();
     }
 }

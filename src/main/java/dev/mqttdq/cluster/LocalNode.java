@@ -1,12 +1,15 @@
 package dev.mqttdq.cluster;
 
 import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.store.Engine;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** This instance, which is also the whole view where there are no peers. Any thread may ask; nothing here waits. */
@@ -19,6 +22,7 @@ public final class LocalNode implements ClusterViews {
     private final Duration timeout;
     private final Instant started;
     private volatile @Nullable ReplicaState replica;
+    private volatile Optional<Engine> engine = Optional.empty();
 
     /** Its uptime counts from here. The view says that peers are waited for so long. */
     public LocalNode(String name, Supplier<List<BridgeSnapshot>> bridges, InstantSource clock, Duration timeout) {
@@ -41,7 +45,27 @@ public final class LocalNode implements ClusterViews {
     /** This instance alone. */
     public NodeView view() {
         long uptime = Duration.between(started, clock.instant()).toSeconds();
-        return new NodeView(name, instance, uptime, bridges.get(), replica);
+        return new NodeView(
+                name,
+                instance,
+                uptime,
+                bridges.get(),
+                replica,
+                engine.stream().flatMap(LocalNode::problems).toList());
+    }
+
+    /** Includes the engine's problems in all later views. */
+    LocalNode reporting(Engine used) {
+        engine = Optional.of(used);
+        return this;
+    }
+
+    private static Stream<String> problems(Engine engine) {
+        return Stream.concat(Stream.ofNullable(engine.problem()), engine.warnings().stream());
+    }
+
+    public boolean isEngineAvailable() {
+        return engine.map(Engine::problem).isEmpty();
     }
 
     /** Includes this state in all later views. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.bridge.BridgeSnapshot;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param uptimeSeconds how long the service runs there
  * @param bridges every configured bridge
  * @param replica its state in a StatefulSet; null elsewhere and from older releases
+ * @param engineProblems what is wrong with its storage engine
  */
 public record NodeView(
         @JsonSetter(nulls = Nulls.FAIL) String node,
@@ -23,13 +25,25 @@ public record NodeView(
         @JsonSetter(nulls = Nulls.FAIL) List<BridgeSnapshot> bridges,
 
         @JsonSetter(nulls = Nulls.SET) @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
-        ReplicaState replica) {
+        ReplicaState replica,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> engineProblems) {
 
     public NodeView(String node, String instance, long uptimeSeconds, List<BridgeSnapshot> bridges) {
-        this(node, instance, uptimeSeconds, bridges, null);
+        this(node, instance, uptimeSeconds, bridges, null, List.of());
     }
 
     public NodeView {
         bridges = List.copyOf(bridges);
+    }
+
+    NodeView with(List<BridgeSnapshot> more) {
+        return new NodeView(
+                node,
+                instance,
+                uptimeSeconds,
+                Stream.concat(bridges.stream(), more.stream()).toList(),
+                replica,
+                engineProblems);
     }
 }

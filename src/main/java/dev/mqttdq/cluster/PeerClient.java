@@ -29,7 +29,7 @@ import tools.jackson.databind.json.JsonMapper;
  * limits the size of responses, and does not leave connections behind that it no longer waits for. An answer comes within the limit,
  * a failure too. Thread-safe; nothing here blocks.
  */
-final class PeerClient implements AutoCloseable {
+public final class PeerClient implements AutoCloseable {
 
     private static final int MAX_ANSWER_BYTES = 16 << 20;
     /** Forwarded responses include exports of large messages. */
@@ -46,7 +46,7 @@ final class PeerClient implements AutoCloseable {
             Executors.newFixedThreadPool(THREADS, task -> new Thread(task, "cluster-peers"));
     private final HttpClient http;
 
-    PeerClient(PeerAccess access) {
+    public PeerClient(PeerAccess access) {
         this.access = access;
         HttpClient.Builder builder = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)

@@ -4,18 +4,15 @@ import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
-import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.Entrance;
 import dev.mqttdq.queues.Instances;
-import dev.mqttdq.queues.Instances.Destination;
-import dev.mqttdq.store.MessageClock;
-import java.net.URLEncoder;
+import dev.mqttdq.queues.Instances.Owner;
+import dev.mqttdq.queues.Instances.Request;
+import dev.mqttdq.queues.QueueSubscriptions.Answer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -31,10 +28,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.web.server.context.WebServerInitializedEvent;
-import org.springframework.context.event.EventListener;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The instances that {@code mqtt-dq.cluster.peers} lists, each of which owns some of the message queues. Without a list or a secret there are
@@ -43,21 +36,13 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>Every two seconds each instance asks the others for their {@link QueueNode}, also those that have left the list, which may still
  * have messages. It finds itself by its name, or when it hears its own answer. The thread {@code cluster-queues} does that.
  */
-final class QueuePeers implements Instances, AutoCloseable {
+final class QueuePeers extends RemoteQueues {
 
     private static final Logger log = LoggerFactory.getLogger(QueuePeers.class);
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
-    /** What changes something may take longer than an answer: to make a queue, the local broker has to grant its subscription. */
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
-
     private static final int MOST_UNHEARD = 5;
 
-    private static final JsonMapper JSON = JsonMapper.shared();
-
-    private final LocalNode self;
-    private final Supplier<ClusterSettings> settings;
-    private final PeerClient client;
     private final EventLoop loop;
     private final RepeatedWarning notMade;
     private final List<Runnable> whenChanged = new CopyOnWriteArrayList<>();
@@ -65,7 +50,7 @@ final class QueuePeers implements Instances, AutoCloseable {
     private final Map<ServerAddress, Integer> unheard = new HashMap<>();
 
     private volatile View view;
-    private volatile InstantSource messageClock = InstantSource.system();
+
     private Future<?> next = CompletableFuture.completedFuture(null);
 
     /**
@@ -80,19 +65,11 @@ final class QueuePeers implements Instances, AutoCloseable {
 
     /** @param settings those in force */
     QueuePeers(LocalNode self, Supplier<ClusterSettings> settings, PeerClient client, LongSupplier nanoTime) {
-        this.self = self;
-        this.settings = settings;
-        this.client = client;
+        super(self, settings, client);
         loop = new EventLoop("cluster-queues", nanoTime);
         notMade = new RepeatedWarning(nanoTime);
         List<ServerAddress> peers = listed();
         view = new View(peers, named(peers), Map.of());
-    }
-
-    /** Transfers carry this clock's reading, so that the receiver can preserve message ages. */
-    @Autowired
-    void setMessageClock(MessageClock clock) {
-        messageClock = clock;
     }
 
     private List<ServerAddress> listed() {
@@ -109,7 +86,7 @@ final class QueuePeers implements Instances, AutoCloseable {
     }
 
     /** Looks at once: the port is open on which this instance hears itself, or the configuration may have changed. */
-    @EventListener(WebServerInitializedEvent.class)
+    @Override
     void refresh() {
         if (!(listed().isEmpty() && view.peers().isEmpty())) {
             loop.execute(this::look);
@@ -221,16 +198,6 @@ final class QueuePeers implements Instances, AutoCloseable {
                 : ask(Instances.owner(queue, peers), request);
     }
 
-    private CompletableFuture<Answer> ask(ServerAddress peer, Request request) {
-        Duration limit = request.method().equals("GET") ? settings.get().timeout() : PATIENCE;
-        return client.pass(peer, request, limit).handle((answer, failure) -> {
-            if (failure != null) {
-                throw new PeerException(peer + " " + PeerException.reason(failure, limit));
-            }
-            return answer;
-        });
-    }
-
     @Override
     public Map<String, CompletableFuture<Answer>> askOthers(Request request) {
         View now = view;
@@ -255,13 +222,12 @@ final class QueuePeers implements Instances, AutoCloseable {
     @Override
     public CompletableFuture<Boolean> make(MessageQueueSettings queue) {
         byte[] body = JSON.writeValueAsBytes(EffectiveConfiguration.queue(queue, Map.of()));
-        String one = "/api/v5/queue?name=" + URLEncoder.encode(queue.name(), StandardCharsets.UTF_8);
+
         return ask(queue.name(), request("POST", "/api/v5/queues", body))
                 .thenCompose(made -> made.status() == 200
                         ? CompletableFuture.completedFuture(made)
                         // It may be there already.
-                        : ask(queue.name(), request("GET", one, new byte[0]))
-                                .thenApply(present -> present.status() == 200 ? present : made))
+                        : describe(queue.name()).thenApply(present -> present.status() == 200 ? present : made))
                 .thenApply(answer -> isSubscribed(queue.name(), answer))
                 .exceptionally(failure -> {
                     notMade(queue.name(), PeerException.deepest(failure));
@@ -269,40 +235,11 @@ final class QueuePeers implements Instances, AutoCloseable {
                 });
     }
 
-    @Override
-    public CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages) {
-        return post(queue, QueueNode.BACKLOG, messages).handle((response, failure) -> failure == null);
-    }
-
-    @Override
-    public CompletableFuture<List<Boolean>> putDeadLetters(
-            String queue, Destination destination, List<DeadLetter> letters) {
-        return post(queue, QueueNode.DEAD_LETTERS + "/" + destination, letters)
-                .thenApply(body -> List.of(JSON.readValue(body, Boolean[].class)));
-    }
-
-    private CompletableFuture<byte[]> post(String queue, String path, Object body) {
-        String query = "?now=" + messageClock.millis() + "&name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8);
-        return ask(queue, request("POST", path + query, JSON.writeValueAsBytes(body)))
-                .thenApply(response -> {
-                    if (response.status() >= 300) {
-                        throw new PeerException("HTTP " + response.status() + ": "
-                                + new String(response.body(), StandardCharsets.UTF_8));
-                    }
-                    return response.body();
-                });
-    }
-
-    private Request request(String method, String path, byte[] body) {
-        return new Request(method, path, "application/json", body, "instance " + self.name(), List.of());
-    }
-
     private boolean isSubscribed(String queue, Answer answer) {
         if (answer.status() != 200) {
             notMade(queue, new String(answer.body(), StandardCharsets.UTF_8));
-            return false;
         }
-        return JSON.readTree(answer.body()).at("/stats/local_connected").asBoolean(false);
+        return isSubscribed(answer);
     }
 
     private void notMade(String queue, String why) {

@@ -27,6 +27,7 @@ import org.springframework.core.env.Environment;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnCloudPlatform(CloudPlatform.KUBERNETES)
 @ConditionalOnProperty("mqtt-dq.kubernetes.stateful-set")
+@ConditionalOnProperty(name = "mqtt-dq.engine.type", havingValue = "disk", matchIfMissing = true)
 class StatefulSetConfiguration {
 
     @Bean

@@ -142,7 +142,8 @@ final class Connector implements SessionListener<PublishingConnection> {
         pumpTask = new CoalescedTask(loop, this::pump);
         feeds = feeds(partitions);
         session = SupervisedSession.publishing(
-                shared.connections(), loop, lane, this::sessionSettings, new BackOff(), this);
+                        shared.connections(), loop, lane, this::sessionSettings, new BackOff(), this)
+                .guardedBy(shared.runtime().lease());
         lastProgress = now();
         lastAccepted = lastProgress;
 

@@ -1,9 +1,7 @@
 package dev.mqttdq.ingress;
 
 import dev.mqttdq.store.Catalog;
-import dev.mqttdq.store.StorageException;
-import dev.mqttdq.store.VersionedProperties;
-import java.util.Properties;
+import dev.mqttdq.store.StoredProperties;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,41 +13,28 @@ final class DropBaselines {
     private static final Logger log = LoggerFactory.getLogger(DropBaselines.class);
     private static final int VERSION = 1;
 
-    private final Catalog catalog;
-    private final String key;
-    private final Properties byClientId;
+    private final StoredProperties byClientId;
 
     DropBaselines(Catalog catalog, String key) {
-        this.catalog = catalog;
-        this.key = key;
-        byClientId = VersionedProperties.read(catalog, key, VERSION).properties();
+        byClientId = new StoredProperties(
+                catalog,
+                key,
+                VERSION,
+                reason -> log.warn(
+                        "Cannot save the broker's drop counter; drops may be reported again after a restart: {}",
+                        reason));
     }
 
-    synchronized long get(String clientId) {
-        String count = byClientId.getProperty(clientId, "");
-        return BrokerDropWatch.COUNT.matcher(count).matches() ? Long.parseLong(count) : UNKNOWN;
+    long get(String clientId) {
+        String count = byClientId.get(clientId);
+        return count != null && BrokerDropWatch.COUNT.matcher(count).matches() ? Long.parseLong(count) : UNKNOWN;
     }
 
-    synchronized void put(String clientId, long count) {
-        if (get(clientId) != count) {
-            byClientId.setProperty(clientId, Long.toString(count));
-            save();
-        }
+    void put(String clientId, long count) {
+        byClientId.put(clientId, Long.toString(count));
     }
 
-    synchronized void remove(String clientId) {
-        if (byClientId.remove(clientId) != null) {
-            save();
-        }
-    }
-
-    private void save() {
-        try {
-            new VersionedProperties(VERSION, byClientId).write(catalog, key);
-        } catch (StorageException e) {
-            log.warn(
-                    "Cannot save the broker's drop counter; drops may be reported again after a restart: {}",
-                    e.getMessage());
-        }
+    void remove(String clientId) {
+        byClientId.put(clientId, null);
     }
 }

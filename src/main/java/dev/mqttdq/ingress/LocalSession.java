@@ -100,15 +100,16 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
         this.messages = messages;
         loop = runtime.loop();
         session = SupervisedSession.subscribing(
-                new ConnectionLog(subscription.bridge(), loop::nanoTime),
-                loop,
-                runtime.network().lane(),
-                () -> subscription.sessionSettings(
-                        emptied ? Duration.ZERO : subscription.source().sessionExpiry()),
-                handOver,
-                subscription.source().isLocal() ? BackOff.ofLocalBroker() : new BackOff(),
-                this,
-                consumer);
+                        new ConnectionLog(subscription.bridge(), loop::nanoTime),
+                        loop,
+                        runtime.network().lane(),
+                        () -> subscription.sessionSettings(
+                                emptied ? Duration.ZERO : subscription.source().sessionExpiry()),
+                        handOver,
+                        subscription.source().isLocal() ? BackOff.ofLocalBroker() : new BackOff(),
+                        this,
+                        consumer)
+                .guardedBy(runtime.lease());
     }
 
     IngressState state() {
@@ -452,6 +453,10 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     private void takeOut(SubscribingConnection connection, List<String> earlier) {
         if (earlier.isEmpty()) {
             notes.settled(subscription);
+            return;
+        }
+        if (!notes.mayUnsubscribe()) {
+            later(SILENCE, () -> takeOut(connection, earlier));
             return;
         }
         connection.unsubscribe(earlier, this.<@Nullable RemoteException>answer(refusal -> {

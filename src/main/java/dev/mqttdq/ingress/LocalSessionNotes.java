@@ -1,13 +1,13 @@
 package dev.mqttdq.ingress;
 
 import dev.mqttdq.store.Catalog;
-import dev.mqttdq.store.StorageException;
-import dev.mqttdq.store.VersionedProperties;
+import dev.mqttdq.store.StoredProperties;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.Properties;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,34 +32,43 @@ public final class LocalSessionNotes {
     /** The bridge of a version 1 entry, until one claims it by its client ID. */
     private static final String UNCLAIMED = "";
 
-    private final Catalog catalog;
-    private final String key;
-    private final Properties notes;
+    private final StoredProperties notes;
     private final DropBaselines dropBaselines;
+    private volatile BooleanSupplier mayUnsubscribe = () -> true;
 
     public LocalSessionNotes(Catalog catalog, String key) {
-        this.catalog = catalog;
-        this.key = key;
         dropBaselines = new DropBaselines(catalog, key + ".drops");
-        VersionedProperties stored = VersionedProperties.read(catalog, key, VERSION);
-        notes = stored.properties();
-        if (stored.version() < VERSION) {
-            notes.stringPropertyNames().forEach(this::migrate);
-            save();
-        }
+        // A session works without its entry; only a later change of its filter might not be noticed.
+        notes = new StoredProperties(
+                catalog, key, VERSION, reason -> log.warn("Cannot save the broker sessions: {}", reason));
+        notes.migrate(LocalSessionNotes::migrate);
+    }
+
+    /** Keeps the filters of other configurations subscribed while another instance may still want them. */
+    public void unsubscribeOnlyIf(BooleanSupplier agreed) {
+        mayUnsubscribe = agreed;
+    }
+
+    boolean mayUnsubscribe() {
+        return mayUnsubscribe.getAsBoolean();
+    }
+
+    public Set<String> allClientIds() {
+        return notes.names();
     }
 
     DropBaselines dropBaselines() {
         return dropBaselines;
     }
 
-    private void migrate(String clientId) {
-        List<String> lines = new ArrayList<>(lines(clientId));
+    private static String migrate(String entry) {
+        List<String> lines = new ArrayList<>(entry.lines().toList());
         // A subscription starts with a QoS and a space; a bridge's name never does.
         if (lines.size() == BRIDGE || lines.size() > BRIDGE && lines.get(BRIDGE).matches("(?s)[012] .*")) {
             lines.add(BRIDGE, UNCLAIMED);
-            notes.setProperty(clientId, String.join("\n", lines) + "\n");
+            return String.join("\n", lines) + "\n";
         }
+        return entry;
     }
 
     /** Assigns the first of these version 1 sessions to a bridge, unless the bridge already has a session at this server. */
@@ -96,7 +105,7 @@ public final class LocalSessionNotes {
 
     /** The sessions of a bridge at a server; more than one only during a {@link SessionHandover}. */
     synchronized List<String> clientIds(String bridge, String server) {
-        return notes.stringPropertyNames().stream()
+        return notes.names().stream()
                 .filter(clientId -> isOf(bridge, clientId) && isAt(server, lines(clientId)))
                 .sorted()
                 .toList();
@@ -115,7 +124,7 @@ public final class LocalSessionNotes {
     /** This client id for a bridge, or one that begins so where another bridge has it. */
     synchronized String free(String clientId, String bridge) {
         String free = clientId;
-        for (int number = 2; notes.containsKey(free) && !isOf(bridge, free); number++) {
+        for (int number = 2; notes.get(free) != null && !isOf(bridge, free); number++) {
             free = clientId + "-" + number;
         }
         return free;
@@ -128,9 +137,9 @@ public final class LocalSessionNotes {
 
     /** A session at this server whose client id has this part in it; empty where the one of a client id is there, or none. */
     synchronized Optional<String> knownBy(String part, String clientId, String server) {
-        return notes.containsKey(clientId)
+        return notes.get(clientId) != null
                 ? Optional.empty()
-                : notes.stringPropertyNames().stream()
+                : notes.names().stream()
                         .filter(known -> known.contains(part) && isAt(server, lines(known)))
                         .findFirst();
     }
@@ -174,9 +183,7 @@ public final class LocalSessionNotes {
     /** The broker has forgotten the session of this client id. */
     synchronized void ended(String clientId) {
         dropBaselines.remove(clientId);
-        if (notes.remove(clientId) != null) {
-            save();
-        }
+        notes.put(clientId, null);
     }
 
     /** Client ids of sessions at this server that belong to none of the bridges of these. */
@@ -186,7 +193,7 @@ public final class LocalSessionNotes {
                 .filter(lines -> lines.size() > BRIDGE && isAt(server, lines))
                 .map(lines -> lines.get(BRIDGE))
                 .toList();
-        return notes.stringPropertyNames().stream()
+        return notes.names().stream()
                 .filter(clientId -> !clientIds.contains(clientId))
                 .filter(clientId -> bridges.stream().noneMatch(bridge -> isOf(bridge, clientId)))
                 .filter(clientId -> isAt(server, lines(clientId)))
@@ -199,7 +206,7 @@ public final class LocalSessionNotes {
     }
 
     private List<String> lines(String clientId) {
-        String value = notes.getProperty(clientId);
+        String value = notes.get(clientId);
         return value == null ? List.of() : value.lines().toList();
     }
 
@@ -222,18 +229,6 @@ public final class LocalSessionNotes {
     }
 
     private void put(String clientId, List<String> lines) {
-        String value = String.join("\n", lines);
-        if (!value.equals(notes.setProperty(clientId, value))) {
-            save();
-        }
-    }
-
-    private void save() {
-        try {
-            new VersionedProperties(VERSION, notes).write(catalog, key);
-        } catch (StorageException e) {
-            // The session works without its note; only a later change of its filter might not be noticed.
-            log.warn("Cannot save the broker sessions: {}", e.getMessage());
-        }
+        notes.put(clientId, String.join("\n", lines));
     }
 }

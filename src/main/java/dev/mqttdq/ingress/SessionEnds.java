@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Has brokers forget the sessions of this instance that were noted and that nobody needs any more. What could not
@@ -38,14 +39,17 @@ public final class SessionEnds {
     /**
      * Ends all but these, at all brokers that were ever given. One that is needed again is not ended.
      *
+     * @param candidates the sessions known before {@code needed} was determined; another instance may have added more since
      * @param present how brokers are reached now
      */
-    public void endAllBut(Collection<String> needed, Collection<BrokerSettings> present) {
+    public void endAllBut(Collection<String> needed, Set<String> candidates, Collection<BrokerSettings> present) {
         remember(present);
         needed.forEach(this::giveUp);
         brokers.forEach((server, broker) -> {
             for (String clientId : sessions.others(needed, server)) {
-                underWay.computeIfAbsent(clientId, id -> end(id, broker)).start();
+                if (candidates.contains(clientId)) {
+                    underWay.computeIfAbsent(clientId, id -> end(id, broker)).start();
+                }
             }
         });
     }

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -103,6 +104,10 @@ public final class History {
         this.catalog = catalog;
         this.group = group;
         this.clock = clock;
+        load();
+    }
+
+    private void load() {
         try {
             for (String key : documents()) {
                 catalog.read(key)
@@ -147,6 +152,7 @@ public final class History {
     synchronized void note() {
         int minute = minute();
         Map<String, Sample> now = samples.get().stream().collect(Collectors.toMap(Sample::name, sample -> sample));
+        loadIfTakenOver(now.keySet());
         List<String> lines = new ArrayList<>();
         now.forEach((name, sample) -> {
             Sample last = before.get(name);
@@ -159,6 +165,13 @@ public final class History {
         before = now;
         days.values().removeIf(day -> Stream.of(day).noneMatch(point -> isRecent(point, minute)));
         write(lines);
+    }
+
+    /** The former owner has written the earlier points. */
+    private void loadIfTakenOver(Set<String> names) {
+        if (catalog.isShared() && !before.keySet().containsAll(names)) {
+            load();
+        }
     }
 
     private static boolean isRecent(@Nullable Point point, int now) {
@@ -188,6 +201,7 @@ public final class History {
 
     /** The last day of one of them, from the first minute that is known; empty where there is none. */
     public synchronized Day of(String name) {
+        loadIfTakenOver(Set.of(name));
         int now = minute();
         Point[] day = days.getOrDefault(name, new Point[MINUTES]);
         int first = Stream.of(day)

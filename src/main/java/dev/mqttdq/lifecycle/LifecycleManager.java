@@ -11,6 +11,7 @@ import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.ParallelTasks;
+import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.store.LogId;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -53,6 +55,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private static final Logger log = LoggerFactory.getLogger(LifecycleManager.class);
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(60);
     private static final int MOST_NAMES = 10;
+    private static final Duration COUNTER_INTERVAL = Duration.ofSeconds(1);
     /** Who asks for something new finds it running, if it can be opened within this. */
     private static final Duration OPENING_PATIENCE = Duration.ofSeconds(5);
 
@@ -62,6 +65,8 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private final Ownership ownership;
     private final EventLoop loop;
     private final SessionEnds ends;
+    private final Handovers<M> handovers;
+    private final AtomicBoolean settleRequested = new AtomicBoolean();
     private final Times times;
     private final Map<String, M> all = new ConcurrentSkipListMap<>();
     /** The directories of those that are being ended. */
@@ -107,12 +112,24 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         this.times = times;
         loop = new EventLoop(kind.label() + "-manager", nanoTime);
         ends = new SessionEnds(sessions, new SessionRuntime(loop, network, InstantSource.system()));
+        handovers = new Handovers<>(ownership, this::handOver, this::isEnding);
+        sessions.unsubscribeOnlyIf(this::isAgreed);
         followed = configurations.current();
         clustered = followed.cluster().enabled();
     }
 
     /** Has {@link #all} be what a new configuration says. On the manager's thread, as all that follows. */
     protected abstract void follow(Configuration before, Configuration now);
+
+    /** The settings on which instances with shared storage must agree before any of them removes something. */
+    protected abstract String sharedSettings(Configuration configuration);
+
+    /** Applies what other instances have stored; false if that is unreadable, so that nothing may be removed. */
+    protected abstract boolean refresh();
+
+    protected final boolean isAgreed() {
+        return ownership.isAgreed(kind.label());
+    }
 
     /** Removes what others have left behind; false where that has to be tried again. */
     protected boolean tidy() {
@@ -166,7 +183,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         R running = one.running();
         if (running == null) {
             throw new StorageException(
-                    StorageException.Kind.CLOSED, "the " + kind.label() + " is not running: " + one.problem());
+                    StorageException.Kind.CLOSED,
+                    "the " + kind.label() + " is not running: "
+                            + (one.runsElsewhere() ? ownership.whyUnowned(one.directory()) : one.problem()));
         }
         return running;
     }
@@ -176,6 +195,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         if (draining) {
             added.drain();
         }
+        if (ownership.isShared()) {
+            added.assign(null);
+        }
         all.put(added.name(), added);
     }
 
@@ -183,11 +205,33 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     public void start() {
         running = true;
         active = true;
-        ownership.watch(() -> execute(this::settle));
+        ownership.watch(this::settleSoon);
+        if (ownership.isShared()) {
+            execute(this::saveCounters);
+        }
         begin();
         if (!configurations.isComplete()) {
             configurations.whenComplete(this::begin);
         }
+    }
+
+    private void settleSoon() {
+        if (settleRequested.compareAndSet(false, true)) {
+            execute(() -> {
+                settleRequested.set(false);
+                settle();
+            });
+        }
+    }
+
+    private void saveCounters() {
+        loop.schedule(COUNTER_INTERVAL, this::saveCounters);
+        all.values().stream().filter(Managed::isStarted).forEach(Managed::saveCounters);
+    }
+
+    private void handOver(List<M> leaving) {
+        atOnce(leaving.stream().filter(Managed::isOwned).toList(), Managed::quiesce);
+        end(leaving);
     }
 
     /** Opens nothing and connects to no broker until {@link #activate}. The first call must precede {@link #start}. */
@@ -229,7 +273,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     }
 
     private void begin() {
-        if (hasWork()) {
+        if (ownership.isShared() || hasWork()) {
             execute(this::follow);
         }
     }
@@ -250,6 +294,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             follow(before, now);
         }
         clustered = now.cluster().enabled();
+        if (ownership.isShared()) {
+            ownership.announce(kind.label(), ClientIdHash.of(sharedSettings(now)));
+        }
         settle();
     }
 
@@ -258,22 +305,21 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         if (!active) {
             return;
         }
-        all.values().forEach(one -> one.runsElsewhere(!ownership.isLocal(one.directory())));
+        Set<String> knownSessions = sessions.allClientIds();
+        boolean current = !ownership.isShared() || refresh();
+        handovers.update(all.values());
         String reason = standby;
         if (reason != null) {
             all.values().forEach(one -> one.failed(reason));
             return;
         }
-        boolean tidied = tidy();
-        if (configurations.isComplete()) {
-            List<String> needed = new ArrayList<>(clientIds());
-            List<BrokerSettings> withUnused = ends.remember(followed.brokers()).stream()
-                    .filter(broker -> !sessions.others(needed, broker.server()).isEmpty())
-                    .toList();
-            List<String> unfinished = drainUnusedSessions(withUnused);
-            tidied &= unfinished.isEmpty();
-            needed.addAll(unfinished);
-            ends.endAllBut(needed, followed.brokers());
+        boolean tidied = current && tidy();
+        ends.remember(followed.brokers());
+        if (current && configurations.isComplete() && isAgreed()) {
+            tidied &= endUnusedSessions(knownSessions);
+        } else {
+            ends.stop();
+            stopDraining();
         }
         end(all.values().stream().filter(Managed::mustStop).toList());
         List<M> unsettled =
@@ -281,8 +327,25 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         ParallelTasks.await(unsettled.stream().map(this::open).toList(), OPENING_PATIENCE);
         unsettled.forEach(this::startIfOpen);
         reportBegun();
-        boolean settled = tidied && all.values().stream().allMatch(Managed::isSettled);
+        boolean settled =
+                tidied && !ownership.isShared() && all.values().stream().allMatch(Managed::isSettled);
         settleIn(settled ? interval() : times.retry());
+    }
+
+    /** Returns false while one is still being drained. */
+    private boolean endUnusedSessions(Set<String> known) {
+        List<String> needed = new ArrayList<>(clientIds());
+        List<BrokerSettings> withUnused = ends.remember(followed.brokers()).stream()
+                .filter(broker -> !sessions.others(needed, broker.server()).isEmpty())
+                .toList();
+        List<String> unfinished = drainUnusedSessions(withUnused);
+        needed.addAll(unfinished);
+        if (ownership.isCoordinator()) {
+            ends.endAllBut(needed, known, followed.brokers());
+        } else {
+            ends.stop();
+        }
+        return unfinished.isEmpty();
     }
 
     private void settleIn(Duration delay) {
@@ -445,6 +508,10 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     @Override
     public void drain() {
+        if (ownership.isShared()) {
+            // Nothing is stored here, and the next owner needs the sessions.
+            return;
+        }
         draining = true;
         if (active) {
             change(() -> all.values().forEach(Managed::drain));
@@ -470,7 +537,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     @Override
     public boolean isServing() {
-        return wanted().anyMatch(one -> !one.isDraining());
+        return !ownership.isShared() && wanted().anyMatch(one -> !one.isDraining());
     }
 
     @Override

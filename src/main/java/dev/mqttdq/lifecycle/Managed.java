@@ -3,6 +3,7 @@ package dev.mqttdq.lifecycle;
 import dev.mqttdq.ingress.IngressState;
 import dev.mqttdq.ingress.IngressState.Presence;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.loop.Lease;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.StorageException;
@@ -34,7 +35,9 @@ public abstract class Managed<S, R extends Running> {
     private volatile @Nullable R running;
     private volatile @Nullable String problem;
     private volatile boolean draining;
-    private volatile boolean elsewhere;
+    /** Null while this instance is not the owner. */
+    private volatile @Nullable Lease lease = Lease.PERMANENT;
+
     private boolean retired;
 
     public abstract String name();
@@ -97,20 +100,56 @@ public abstract class Managed<S, R extends Running> {
 
     /** Whether another instance owns it. Unlike an unwanted one, it keeps its messages and its broker session. */
     public final boolean runsElsewhere() {
-        return elsewhere;
+        return lease == null;
     }
 
-    final void runsElsewhere(boolean now) {
-        elsewhere = now;
+    /** The lease under which it runs. */
+    public final Lease lease() {
+        return Objects.requireNonNull(lease);
+    }
+
+    final boolean holds(@Nullable Lease current) {
+        return Objects.equals(lease, current);
+    }
+
+    /** It must be stopped. */
+    final void assign(@Nullable Lease next) {
+        lease = next;
+        renew();
+    }
+
+    /** Whether its lease was confirmed recently. */
+    protected final boolean isOwned() {
+        Lease held = lease;
+        return held != null && held.problem() == null;
+    }
+
+    protected abstract UnitState state();
+
+    /** Takes over the counters of its latest owner, while it is stopped. */
+    protected void restoreCounters() {
+        state().restoreCounters();
+    }
+
+    /** Whether it shares a connection or a rate limit with others, so that they must all run on one instance. */
+    protected boolean needsPinning() {
+        return false;
+    }
+
+    /** Lets messages in flight finish before a handover. */
+    protected void quiesce() {}
+
+    final boolean isStarted() {
+        return running != null || opening != null;
     }
 
     final boolean mustStop() {
-        return (elsewhere || !isWanted()) && (running != null || opening != null);
+        return !isWanted() && isStarted();
     }
 
     /** Whether it is as it is to be, or about to. */
     final boolean isSettled() {
-        if (elsewhere) {
+        if (runsElsewhere()) {
             return true;
         }
         return isWanted() ? running != null || opening != null : running == null && retired;
@@ -180,7 +219,13 @@ public abstract class Managed<S, R extends Running> {
         running = null;
         if (ended != null) {
             try {
+                // A slot is released as soon as its last log closes, which may be too early for the second call.
+                saveCounters();
+                boolean owned = isOwned();
                 ended.stop();
+                if (owned) {
+                    state().saveCounters();
+                }
                 log.debug("{}: stopped", this);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -230,5 +275,11 @@ public abstract class Managed<S, R extends Running> {
                 .filter(Objects::nonNull)
                 .collect(Collectors.joining("; "));
         return new Remains(name(), directory(), remaining, sessionEnded, reason.isEmpty() ? null : reason);
+    }
+
+    final void saveCounters() {
+        if (isOwned()) {
+            state().saveCounters();
+        }
     }
 }

@@ -1,6 +1,7 @@
 package dev.mqttdq.mqtt;
 
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.Lease;
 import java.time.InstantSource;
 
 /**
@@ -8,5 +9,11 @@ import java.time.InstantSource;
  *
  * @param loop owns their state
  * @param network serves their connections
+ * @param lease must be held to connect
  */
-public record SessionRuntime(EventLoop loop, Network network, InstantSource wallClock) {}
+public record SessionRuntime(EventLoop loop, Network network, InstantSource wallClock, Lease lease) {
+
+    public SessionRuntime(EventLoop loop, Network network, InstantSource wallClock) {
+        this(loop, network, wallClock, Lease.PERMANENT);
+    }
+}

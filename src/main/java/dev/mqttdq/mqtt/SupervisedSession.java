@@ -3,10 +3,12 @@ package dev.mqttdq.mqtt;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.Lease;
 import dev.mqttdq.mqtt.Network.Lane;
 import dev.mqttdq.mqtt.RemoteException.Reason;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -55,6 +57,8 @@ public final class SupervisedSession {
     private final Role<?> role;
 
     private State state = State.STOPPED;
+    private Lease lease = Lease.PERMANENT;
+    private int confirmations;
     private @Nullable Attempt<?> attempt;
     private @Nullable Future<?> timer;
     private long connectedSince;
@@ -160,8 +164,29 @@ public final class SupervisedSession {
         unprovenConnections = 0;
     }
 
+    /** Confirms the lease before each attempt, so that a former owner does not take the client ID back from the new one. */
+    public SupervisedSession guardedBy(Lease owned) {
+        lease = owned;
+        return this;
+    }
+
     private void connect() {
         state = State.CONNECTING;
+        int requested = ++confirmations;
+        CompletableFuture<?> confirmed = lease.confirm();
+        if (confirmed.isDone() && !confirmed.isCompletedExceptionally()) {
+            openConnection();
+            return;
+        }
+        // After a lost lease, the session waits here until its owner stops it.
+        confirmed.thenRun(() -> loop.execute(() -> {
+            if (state == State.CONNECTING && requested == confirmations) {
+                openConnection();
+            }
+        }));
+    }
+
+    private void openConnection() {
         SessionSettings wanted = settings.get();
         SessionSettings now = wanted.with(wanted.options().withRotation(rotation));
         Attempt<?> next = new Attempt<>(now, role);

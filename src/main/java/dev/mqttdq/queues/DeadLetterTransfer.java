@@ -53,7 +53,7 @@ final class DeadLetterTransfer {
 
     void forward(ManagedQueue queue) {
         String name = queue.definition().settings().deadLetterQueue();
-        if (name != null) {
+        if (name != null && !name.equals(queue.name())) {
             send(queue, new Target(name, Destination.BACKLOG));
         }
     }
@@ -67,7 +67,7 @@ final class DeadLetterTransfer {
         if (letters == null
                 || letters.count() == 0
                 || inFlight.contains(queue)
-                || instances.ownerOf(target.queue()) != Owner.ANOTHER) {
+                || !instances.acceptsTransfers(target.queue())) {
             return;
         }
         List<Found> batch = nextBatch(queue, letters, target);

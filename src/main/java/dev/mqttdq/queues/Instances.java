@@ -19,7 +19,7 @@ public interface Instances {
     enum Owner {
         THIS,
         ANOTHER,
-        /** This instance has not found itself among them yet. */
+        /** This instance has not found itself among them yet, or a takeover is under way. */
         UNKNOWN
     }
 
@@ -40,6 +40,16 @@ public interface Instances {
 
     /** Whether queues have owners at all; else each instance has a share of what is published. */
     boolean haveOwners();
+
+    /** Whether all instances have one registry, and queues move between them with their data. */
+    default boolean shareStorage() {
+        return false;
+    }
+
+    /** Whether stored dead letters are to be sent to this queue's owner now. */
+    default boolean acceptsTransfers(String queue) {
+        return ownerOf(queue) == Owner.ANOTHER;
+    }
 
     /** Where else there may be messages of a queue: at its owner, and where it was before. */
     List<Entrance> entrances(String queue);

@@ -5,8 +5,10 @@ import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.ingress.IngressState;
 import dev.mqttdq.lifecycle.Managed;
+import dev.mqttdq.lifecycle.UnitState;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.Ownership;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -35,13 +37,14 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     private final QueueContext context;
     private volatile QueueDefinition definition;
     private volatile CommonQueueSettings environment;
-    private volatile boolean paused;
+    private final UnitState state;
     private boolean counted;
 
     ManagedQueue(QueueDefinition definition, CommonQueueSettings environment, QueueContext context) {
         this.definition = definition;
         this.environment = environment;
         this.context = context;
+        state = context.stores().state(definition.id(), counters);
     }
 
     private interface Action {
@@ -69,14 +72,29 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         whereItRuns(MessageQueue::renewSession);
     }
 
-    /** Stops handing out, or goes on; lasts until the end of the process. */
+    /** Pauses or resumes delivery. */
     void pause(boolean now) {
-        paused = now;
+        state.pause(now);
         whereItRuns(queue -> queue.pause(now));
     }
 
     boolean isPaused() {
-        return paused;
+        return state.isPaused();
+    }
+
+    @Override
+    protected UnitState state() {
+        return state;
+    }
+
+    @Override
+    protected void restoreCounters() {
+        super.restoreCounters();
+        counted = false;
+    }
+
+    private Ownership ownership() {
+        return context.stores().ownership();
     }
 
     /** What it has given up; null while it does not run. */
@@ -88,6 +106,10 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     /** Whether this instance has it, or something that is left of it. */
     boolean isHere() {
+        if (ownership().isShared()) {
+            // Every instance reports a queue that has no owner.
+            return context.instances().ownerOf(name()) != Instances.Owner.ANOTHER;
+        }
         return running() != null
                 || isOpening()
                 || switch (context.instances().ownerOf(name())) {
@@ -97,7 +119,8 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                 };
     }
 
-    void quiesce() {
+    @Override
+    protected void quiesce() {
         whereItRuns(MessageQueue::quiesce);
     }
 
@@ -108,7 +131,10 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     }
 
     /** Completes when the queue has subscribed, does not run, or the timeout passes. */
-    CompletableFuture<Void> subscribed() {
+    CompletableFuture<?> subscribed() {
+        if (ownership().isShared()) {
+            return context.instances().make(definition.settings());
+        }
         MessageQueue running = running();
         return running == null
                 ? CompletableFuture.completedFuture(null)
@@ -135,7 +161,8 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     @Override
     protected boolean isWanted() {
-        return isHere() && context.registry().options().enable() != Switch.OFF;
+        return (ownership().isShared() || isHere())
+                && context.registry().options().enable() != Switch.OFF;
     }
 
     @Override
@@ -218,19 +245,22 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         replaced,
                         expired,
                         counters.drop() - expired - replaced,
-                        session.subscribed(),
+                        session.subscribed() && isOwned(),
                         problem(stored, session, silent)),
-                paused);
+                isPaused());
     }
 
     /** The worst of what is wrong. */
     private @Nullable String problem(PartitionSnapshot stored, IngressState session, int silent) {
         return Stream.of(
+                        isOwned()
+                                ? null
+                                : "no instance runs this queue: " + ownership().whyUnowned(directory()),
                         isOpening() ? "loading stored messages" : null,
                         problem(),
                         stored.problem(),
                         session.problemOrWarning(),
-                        paused ? "paused: messages are stored but not delivered" : null,
+                        isPaused() ? "paused: messages are stored but not delivered" : null,
                         silent == 0
                                 ? null
                                 : silent + " subscriptions use a filter other than "

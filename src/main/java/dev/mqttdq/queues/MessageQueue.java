@@ -89,7 +89,7 @@ final class MessageQueue implements Running {
         this.context = context;
         MessageQueueSettings settings = managed.definition().settings();
         loop = context.network().lane().loopOfQueue(managed.name(), "dispatch", context.nanoTime());
-        runtime = new SessionRuntime(loop, context.network(), context.clock());
+        runtime = new SessionRuntime(loop, context.network(), context.clock(), managed.lease());
         enqueued = new EnqueueCounter(managed.name(), managed.counters, (message, latency) -> {}, context.nanoTime());
         // No two messages have the same id, whenever they came.
         String run = Long.toString(runtime.wallClock().millis(), Character.MAX_RADIX);

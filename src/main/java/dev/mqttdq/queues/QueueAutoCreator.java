@@ -63,7 +63,7 @@ final class QueueAutoCreator {
                 .anyMatch(queue -> name.equals(queue.name()) || name.equals(queue.renamedFrom()));
     }
 
-    private CompletableFuture<Void> createHere(MessageQueueSettings settings) {
+    private CompletableFuture<?> createHere(MessageQueueSettings settings) {
         try {
             if (!queues.all().containsKey(settings.name())) {
                 definitions.create(settings);

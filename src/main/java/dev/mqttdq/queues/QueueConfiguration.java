@@ -19,6 +19,11 @@ import org.springframework.context.annotation.Bean;
 class QueueConfiguration {
 
     @Bean
+    QueueRegistry queueRegistry(ConfigurationService configurations, Catalog catalog) {
+        return QueueRegistry.open(catalog, configurations.current().queues());
+    }
+
+    @Bean
     QueueManager messageQueues(
             ConfigurationService configurations,
             Engine engine,
@@ -27,13 +32,14 @@ class QueueConfiguration {
             MessageClock clock,
             LongSupplier nanoTime,
             Network network,
+            QueueRegistry registry,
             Instances instances) {
         Configuration configuration = configurations.current();
 
         return new QueueManager(
                 configurations,
                 new QueueContext(
-                        QueueRegistry.open(engine.catalog(), configuration.queues()),
+                        registry,
                         new QueueStores(engine, partitions),
                         new LocalSessionNotes(engine.catalog(), "queue-sessions.properties"),
                         new Subscriptions(configuration.nodeName(), instances, network, nanoTime),

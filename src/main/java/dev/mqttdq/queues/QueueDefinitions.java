@@ -25,24 +25,42 @@ final class QueueDefinitions {
         registry.all().forEach(this::apply);
     }
 
+    /** Follows the changes that other instances made to a shared registry. */
+    boolean synchronize(boolean agreed) {
+        boolean current = registry.synchronize(agreed);
+        registry.all().forEach(this::apply);
+        for (ManagedQueue queue : queues.all().values()) {
+            if (registry.find(queue.name()).isEmpty()) {
+                queues.stop(queue);
+                queues.all().remove(queue.name());
+            }
+        }
+        return current;
+    }
+
     void create(MessageQueueSettings settings) {
-        apply(registry.create(settings));
+        registry.atomically(() -> apply(registry.create(settings)));
         queues.reconcile();
     }
 
     void rename(String name, String to) {
-        apply(registry.rename(name, to));
+        registry.atomically(() -> apply(registry.rename(name, to)));
         queues.reconcile();
     }
 
     void update(MessageQueueSettings settings) {
-        apply(registry.update(settings));
+        registry.atomically(() -> apply(registry.update(settings)));
         // A new dead_letter_queue may have another owner, which starts periodic forwarding.
         queues.reconcile();
     }
 
     private void apply(QueueDefinition definition) {
         ManagedQueue present = queues.all().get(definition.name());
+        if (present != null && !present.definition().id().equals(definition.id())) {
+            // Another instance deleted or renamed the queue that had this name.
+            queues.stop(present);
+            present = null;
+        }
         if (present == null) {
             queues.register(definition);
         } else if (!present.definition().equals(definition)) {
@@ -58,7 +76,7 @@ final class QueueDefinitions {
         }
         stores.condemn(queue.definition().id());
         try {
-            registry.delete(queue.name());
+            registry.atomically(() -> registry.delete(queue.name()));
             queues.stop(queue);
             queues.all().remove(queue.name());
         } finally {
@@ -69,6 +87,9 @@ final class QueueDefinitions {
     /** Deletes the data behind each tombstone, or removes the tombstone if the registry still lists its queue. */
     void completeDeletions() {
         for (String id : stores.condemned()) {
+            if (!stores.ownership().isLocal(stores.directory(id))) {
+                continue;
+            }
             if (registry.all().stream().anyMatch(queue -> queue.id().equals(id))) {
                 stores.pardon(id);
             } else if (!queues.isStopping(id)) {

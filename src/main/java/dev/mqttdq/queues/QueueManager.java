@@ -2,8 +2,10 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Options;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.DeadLetter;
@@ -21,6 +23,7 @@ import dev.mqttdq.store.StorageException.Kind;
 import dev.mqttdq.store.StoredMessages;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -88,7 +91,9 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         atOnce(former, ManagedQueue::quiesce);
         end(former);
         former.forEach(queue -> {
-            added.pause(queue.isPaused());
+            if (queue.isPaused() && !added.isPaused()) {
+                added.pause(true);
+            }
             all().remove(queue.name());
         });
         add(added);
@@ -135,6 +140,26 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         if (!environment.equals(CommonQueueSettings.of(before))) {
             atOnce(all().values(), queue -> queue.renewSession(environment));
         }
+    }
+
+    @Override
+    protected String sharedSettings(Configuration configuration) {
+        MessageQueuesSettings queues = configuration.queues();
+        return List.of(
+                        configuration.local().server(),
+                        EffectiveConfiguration.options(queues.options()),
+                        queues.declared().values().stream()
+                                .map(queue -> EffectiveConfiguration.queue(queue, Map.of()))
+                                .toList())
+                .toString();
+    }
+
+    @Override
+    protected boolean refresh() {
+        boolean current = definitions.synchronize(isAgreed());
+        context.subscriptions().follow();
+        whenChanged.forEach(Runnable::run);
+        return current;
     }
 
     @Override
@@ -244,7 +269,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     @Override
     public void options(Options wanted) {
         change(() -> {
-            registry.options(wanted);
+            registry.atomically(() -> registry.options(wanted));
             settle();
         });
     }
@@ -301,7 +326,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public void drain() {
-        if (drain.request()) {
+        if (!instances.shareStorage() && drain.request()) {
             super.drain();
         }
     }

@@ -31,6 +31,11 @@ final class QueuePlacement {
 
     /** Advances all handovers. Returns false while any is incomplete. */
     boolean advance() {
+        if (context.instances().shareStorage()) {
+            // The engine moves a queue with its data and its session.
+            queues.all().values().forEach(deadLetters::forward);
+            return true;
+        }
         handovers.keySet().retainAll(queues.all().values());
         boolean complete = true;
         for (ManagedQueue queue : queues.all().values()) {

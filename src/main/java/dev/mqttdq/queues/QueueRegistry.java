@@ -43,6 +43,9 @@ public final class QueueRegistry {
 
     private static final Logger log = LoggerFactory.getLogger(QueueRegistry.class);
 
+    private static final String KEY = QueueStores.GROUP + "/registry.json";
+    private static final int CONFLICT_ATTEMPTS = 10;
+
     private final RegistryFile file;
     private final Supplier<String> ids;
     private final List<String> damages = new ArrayList<>();
@@ -54,11 +57,15 @@ public final class QueueRegistry {
     /** Why the disk is behind; null where it is not. */
     private volatile @Nullable String unsaved;
 
+    /** Whether the shared registry reflects the whole configuration. */
+    private boolean reconciled;
+
     QueueRegistry(Catalog catalog, String key, MessageQueuesSettings configured, Supplier<String> ids) {
         this.file = new RegistryFile(catalog, key);
         this.ids = ids;
         this.configured = configured;
-        content = file.read(configured, damages);
+        // Instances of a newer version may be running the queues that this one cannot read.
+        content = file.read(configured, file.isShared() ? null : damages);
         damages.forEach(damage -> log.error("{}", damage));
         onDisk = damages.isEmpty() ? content : Content.NONE;
         configured(configured);
@@ -69,9 +76,15 @@ public final class QueueRegistry {
         // Fit for a directory and the client id of an old broker.
         return new QueueRegistry(
                 catalog,
-                QueueStores.GROUP + "/registry.json",
+                KEY,
                 configured,
                 () -> UUID.randomUUID().toString().replace("-", "").substring(0, 16));
+    }
+
+    /** The stored queues. Writes nothing, and fails if the registry is damaged. */
+    public static List<QueueDefinition> stored(Catalog catalog, MessageQueuesSettings configured) {
+        return List.copyOf(
+                new RegistryFile(catalog, KEY).read(configured, null).queues().values());
     }
 
     /** Every queue, by name. */
@@ -209,6 +222,75 @@ public final class QueueRegistry {
      */
     void configured(MessageQueuesSettings settings) {
         configured = settings;
+        reconciled = false;
+        if (!file.isShared()) {
+            content = withDeclared(settings);
+            if (!store()) {
+                log.error("Cannot save the queue registry ({}); retrying", unsaved);
+            }
+        }
+    }
+
+    /**
+     * Reloads a shared registry and applies the configuration to it; false if that failed.
+     *
+     * @param agreed whether all instances have this configuration; until then, queues are only added
+     */
+    boolean synchronize(boolean agreed) {
+        try {
+            atomically(() -> {
+                Content next = !agreed ? withNewlyDeclared() : reconciled ? content : withDeclared(configured);
+                if (!next.equals(content)) {
+                    save(next);
+                }
+                reconciled = agreed;
+            });
+            unsaved = null;
+        } catch (StorageException e) {
+            unsaved = e.getMessage();
+        }
+        return unsaved == null;
+    }
+
+    /** Runs a change on the latest content, and again if another instance wrote first. */
+    void atomically(Runnable change) {
+        for (int attempt = 1; ; attempt++) {
+            if (file.hasChanged()) {
+                content = file.read(configured, null);
+                onDisk = content;
+                reconciled = false;
+            }
+            try {
+                change.run();
+                return;
+            } catch (RegistryFile.ConflictException e) {
+                if (attempt == CONFLICT_ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** The queue that serves subscriptions to a current or former name. */
+    public Optional<QueueDefinition> serving(String name) {
+        return find(name)
+                .or(() -> content.queues().values().stream()
+                        .filter(queue -> name.equals(queue.settings().renamedFrom()))
+                        .findFirst());
+    }
+
+    private Content withNewlyDeclared() {
+        SortedMap<String, QueueDefinition> queues = new TreeMap<>(content.queues());
+        configured.declared().forEach((name, wanted) -> {
+            if (serving(name).isEmpty()
+                    && (wanted.renamedFrom() == null || !queues.containsKey(wanted.renamedFrom()))) {
+                queues.put(name, new QueueDefinition(wanted, ids.get(), true));
+            }
+        });
+        return new Content(queues, content.options());
+    }
+
+    private Content withDeclared(MessageQueuesSettings settings) {
         List<String> unfit = new ArrayList<>();
         SortedMap<String, QueueDefinition> queues = new TreeMap<>(content.queues());
         settings.declared().forEach((name, wanted) -> {
@@ -233,10 +315,7 @@ public final class QueueRegistry {
         if (own != null) {
             log.warn("Queue options set through the API override the configuration: {}", own);
         }
-        content = new Content(queues, own);
-        if (!store()) {
-            log.error("Cannot save the queue registry ({}); retrying", unsaved);
-        }
+        return new Content(queues, own);
     }
 
     private static QueueDefinition released(QueueDefinition queue) {

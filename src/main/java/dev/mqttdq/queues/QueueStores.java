@@ -1,6 +1,7 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.egress.DeadLetters;
+import dev.mqttdq.lifecycle.UnitState;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.Engine;
@@ -63,6 +64,10 @@ final class QueueStores {
         return new SentMark(engine.catalog(), key(id, SENT), priority);
     }
 
+    UnitState state(String id, QueueCounters counters) {
+        return new UnitState(engine.catalog(), directory(id), counters);
+    }
+
     LogId directory(String id) {
         return engine.queueLog(id);
     }
@@ -74,7 +79,11 @@ final class QueueStores {
 
     /** Records the intent to delete a queue, so that the deletion resumes after a crash. Empty, so that it works on a full disk. */
     void condemn(String id) {
-        engine.catalog().write(key(id, DELETED), new byte[0], Catalog.Durability.BEST_EFFORT);
+        engine.catalog()
+                .write(
+                        key(id, DELETED),
+                        new byte[0],
+                        engine.catalog().isShared() ? Catalog.Durability.DURABLE : Catalog.Durability.BEST_EFFORT);
     }
 
     /** Cancels {@link #condemn}. */

@@ -6,9 +6,11 @@ import dev.mqttdq.config.MessageQueuesSettings.Options;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.StorageException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +42,18 @@ final class RegistryFile {
 
     private final Catalog catalog;
     private final String key;
+    private long revision;
+    /** The document that the registry in memory is based on. */
+    private byte @Nullable [] known;
+
+    /** Another instance changed the registry first; nothing was written. */
+    static final class ConflictException extends StorageException {
+        private static final long serialVersionUID = 1L;
+
+        ConflictException() {
+            super(Kind.LOCKED, "the queue registry was changed concurrently; retry");
+        }
+    }
 
     RegistryFile(Catalog catalog, String key) {
         this.catalog = catalog;
@@ -58,14 +72,27 @@ final class RegistryFile {
      * Reads what can be read; a file with any damage is moved aside first, so that nothing of it is overwritten.
      *
      * @param configured what stored options are based on
-     * @param damages gets what could not be read, and where the whole file was put
+     * @param damages gets what could not be read, and where the whole file was put; null to fail instead
      * @throws StorageException if the disk fails, or a later version of the service has written the file
      */
-    Content read(MessageQueuesSettings configured, List<String> damages) {
+    Content read(MessageQueuesSettings configured, @Nullable List<String> damages) {
+        long latest = catalog.revision(key);
         byte[] document = catalog.read(key).orElse(null);
-        if (document == null) {
-            return Content.NONE;
-        }
+        Content content = document == null ? Content.NONE : read(document, configured, damages);
+        revision = latest;
+        known = document;
+        return content;
+    }
+
+    boolean isShared() {
+        return catalog.isShared();
+    }
+
+    boolean hasChanged() {
+        return catalog.revision(key) != revision;
+    }
+
+    private Content read(byte[] document, MessageQueuesSettings configured, @Nullable List<String> damages) {
         List<String> found = new ArrayList<>();
         Map<String, Object> tree = parse(document, found);
         SortedMap<String, QueueDefinition> queues = new TreeMap<>();
@@ -76,6 +103,11 @@ final class RegistryFile {
         }
         Options options = options(configured, tree.get("options"), found);
         if (!found.isEmpty()) {
+            if (damages == null) {
+                throw new StorageException(
+                        StorageException.Kind.CORRUPT,
+                        "cannot read " + catalog.locate(key) + ": " + String.join("; ", found));
+            }
             damages.add("The queue registry is damaged and was saved as " + moveAside(document) + ": "
                     + String.join("; ", found));
         }
@@ -150,10 +182,19 @@ final class RegistryFile {
         tree.put(
                 "queues",
                 content.queues().values().stream().map(RegistryFile::stored).toList());
-        catalog.write(
-                key,
-                (JSON.writeValueAsString(tree) + "\n").getBytes(StandardCharsets.UTF_8),
-                Catalog.Durability.WITH_BACKUPS);
+        byte[] document = (JSON.writeValueAsString(tree) + "\n").getBytes(StandardCharsets.UTF_8);
+        byte[] expected = known;
+        if (!isShared()) {
+            catalog.write(key, document, Catalog.Durability.WITH_BACKUPS);
+        } else if (!Arrays.equals(document, expected)) {
+            PartitionQueues.await(catalog.update(key, stored -> {
+                if (!Arrays.equals(stored.orElse(null), expected) && !Arrays.equals(stored.orElse(null), document)) {
+                    throw new ConflictException();
+                }
+                return document;
+            }));
+            known = document;
+        }
     }
 
     private static Map<String, Object> stored(QueueDefinition queue) {

@@ -4,6 +4,7 @@ import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.store.Engine;
 import dev.mqttdq.verify.Verification.Outcome;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -37,6 +38,7 @@ final class Canary implements SmartLifecycle {
 
     private final ConfigurationService configurations;
     private final Verifier verifier;
+    private final Engine engine;
     private final MultiGauge outcomes;
     private final MultiGauge latencies;
     private final ScheduledExecutorService thread =
@@ -45,7 +47,8 @@ final class Canary implements SmartLifecycle {
     private Future<?> schedule = CompletableFuture.completedFuture(null);
     private volatile boolean running;
 
-    Canary(ConfigurationService configurations, Verifier verifier, MeterRegistry meters) {
+    Canary(ConfigurationService configurations, Verifier verifier, Engine engine, MeterRegistry meters) {
+        this.engine = engine;
         this.configurations = configurations;
         this.verifier = verifier;
         outcomes = MultiGauge.builder("mqtt_dq_canary_outcome")
@@ -91,6 +94,9 @@ final class Canary implements SmartLifecycle {
                 log.warn("Canary: no enabled bridge forwards '{}'. Correct canary.topics", Printable.of(topic));
             }
             for (BridgeSettings bridge : bridges) {
+                if (!engine.ownership().isLocal(engine.bridgeLogs().root(bridge))) {
+                    continue;
+                }
                 Tags tags = Tags.of("bridge", bridge.name(), "topic", topic);
                 configured.add(tags);
                 if (running) {

@@ -1,8 +1,10 @@
 package dev.mqttdq.api;
 
 import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.cluster.BridgeOwners;
 import dev.mqttdq.cluster.LocalNode;
 import dev.mqttdq.cluster.PeerAccess;
+import dev.mqttdq.cluster.PeerClient;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.Secret;
 import dev.mqttdq.lifecycle.History;
@@ -10,6 +12,7 @@ import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.queues.listener.QueueListener;
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.MessageClock;
+import dev.mqttdq.store.Ownership;
 import dev.mqttdq.store.disk.DiskCatalog;
 import dev.mqttdq.testkit.OneInstance;
 import dev.mqttdq.verify.Verification;
@@ -129,5 +132,15 @@ class ApiTestApplication {
                 0,
                 3L,
                 5L);
+    }
+
+    @Bean
+    PeerClient peerClient(PeerAccess access) {
+        return new PeerClient(access);
+    }
+
+    @Bean
+    BridgeOwners bridgeOwners(FakeOperations bridges, PeerClient client) {
+        return new BridgeOwners(Ownership.EXCLUSIVE, bridges, client);
     }
 }

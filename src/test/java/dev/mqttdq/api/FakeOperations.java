@@ -16,6 +16,8 @@ import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.testkit.MemoryQueue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Knows the bridges that a test made up; writes down what it is asked to do. */
@@ -142,5 +144,15 @@ final class FakeOperations implements BridgeOperations, KeptMessages {
             throw new UnknownBridgeException(bridge);
         }
         calls.add(operation + " " + bridge);
+    }
+
+    @Override
+    public List<BridgeSnapshot> allExcept(Set<String> reported) {
+        return List.of();
+    }
+
+    @Override
+    public Optional<LogId> unit(String bridge) {
+        return Optional.empty();
     }
 }

@@ -452,7 +452,7 @@ class BridgeManagerTest {
                 InstantSource.system(),
                 network,
                 new RemoteLinks(),
-                new SourceSessions(configurations::current));
+                new SourceSessions(configurations::current, bridge -> true));
         manager = new BridgeManager(configurations, parts, new Times(RETRY, stopLimit));
     }
 

@@ -220,6 +220,7 @@ public final class BridgeSnapshotBuilder {
                 0,
                 0,
                 0,
-                Bottleneck.NONE);
+                Bottleneck.NONE,
+                null);
     }
 }

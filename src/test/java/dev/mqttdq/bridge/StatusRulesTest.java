@@ -103,7 +103,8 @@ class StatusRulesTest {
                     0,
                     0,
                     0,
-                    Bottleneck.NONE);
+                    Bottleneck.NONE,
+                    null);
         }
     }
 

@@ -94,7 +94,8 @@ class NodeCodecTest {
                         0,
                         0,
                         0,
-                        Bottleneck.NONE));
+                        Bottleneck.NONE,
+                        null));
     }
 
     @Test

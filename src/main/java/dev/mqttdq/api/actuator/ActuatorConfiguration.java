@@ -133,7 +133,8 @@ public class ActuatorConfiguration {
 
     /**
      * Out of service until every enabled bridge and every message queue has once opened its store, or failed to, and tried its
-     * local connection, and the queues' listener has tried its port. From then on up: what is rebuilt or in trouble makes the
+     * local connection, and the queues' listener has tried its port, and the engine is available.
+     * From then on up: what is rebuilt or in trouble makes the
      * service no less ready.
      */
     @Bean
@@ -143,7 +144,8 @@ public class ActuatorConfiguration {
             if (!started.get()) {
                 started.set(node.view().bridges().stream().allMatch(ActuatorConfiguration::hasBegun)
                         && haveBegun(queues)
-                        && listener.hasBegun());
+                        && listener.hasBegun()
+                        && node.isEngineAvailable());
             }
             return (started.get() ? Health.up() : Health.outOfService()).build();
         };

@@ -55,8 +55,18 @@ abstract class MessagesController {
     @RequestMapping(PluginApi.BASE + "/bridges/{name}/messages")
     static class OfBridges extends MessagesController {
 
-        OfBridges(BridgeOperations bridges, MessageExport export, MessageClock clock) {
+        private final BridgeRouting routing;
+
+        OfBridges(BridgeOperations bridges, MessageExport export, MessageClock clock, BridgeRouting routing) {
             super(bridges::kept, export, clock);
+            this.routing = routing;
+        }
+
+        @Override
+        MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
+            return routing.isHere(name, request)
+                    ? super.pages(name, state, topic, request)
+                    : cursor -> routing.read(name, "/bridges/" + pagePath(name, state, topic, cursor), request);
         }
     }
 
@@ -73,16 +83,9 @@ abstract class MessagesController {
 
         @Override
         MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
-            if (routing.isHere(name, request)) {
-                return super.pages(name, state, topic, request);
-            }
-            String path = "/queue/%s/messages?payload=full&limit=%d&state=%s&topic=%s"
-                    .formatted(encode(name), MOST, encode(state), encode(topic));
-            return cursor -> routing.read(name, cursor == null ? path : path + "&cursor=" + encode(cursor), request);
-        }
-
-        private static String encode(String text) {
-            return URLEncoder.encode(text, StandardCharsets.UTF_8);
+            return routing.isHere(name, request)
+                    ? super.pages(name, state, topic, request)
+                    : cursor -> routing.read(name, "/queue/" + pagePath(name, state, topic, cursor), request);
         }
     }
 
@@ -118,6 +121,20 @@ abstract class MessagesController {
         StoredMessages messages = messages(name, state);
         return cursor ->
                 json(messages.find(matching(topic), MOST, cursor == null ? null : place(cursor)), state, true, request);
+    }
+
+    private static String pagePath(String name, String state, String topic, @Nullable String cursor) {
+        return "%s/messages?payload=full&limit=%d&state=%s&topic=%s%s"
+                .formatted(
+                        encode(name),
+                        MOST,
+                        encode(state),
+                        encode(topic),
+                        cursor == null ? "" : "&cursor=" + encode(cursor));
+    }
+
+    private static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
     @GetMapping

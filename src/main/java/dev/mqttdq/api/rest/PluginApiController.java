@@ -122,6 +122,7 @@ class PluginApiController {
         List<BridgeStatus> bridges =
                 view.bridges().stream().map(BridgeSnapshot::status).toList();
         boolean ok = view.complete()
+                && view.engineProblems().isEmpty()
                 && List.of(BridgeStatus.OK, BridgeStatus.DISABLED).containsAll(bridges);
         ObjectNode status = PluginApi.object()
                 .put("plugin", PluginApi.PLUGIN)

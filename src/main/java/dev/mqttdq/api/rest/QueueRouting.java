@@ -1,7 +1,6 @@
 package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.PluginApi;
-import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.cluster.ClusterView.FailedNode;
 import dev.mqttdq.cluster.LocalNode;
 import dev.mqttdq.cluster.QueueNode;
@@ -18,10 +17,11 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
@@ -84,13 +84,11 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
         if (queue == null || isHere(queue, request)) {
             return true;
         }
-        Answer answer = ofOwner(queue, request, request.getInputStream().readAllBytes());
-        response.setStatus(answer.status());
-        response.setContentType(answer.contentType());
+        Answer answer = ofOwner(queue, request, Forwarding.body(request));
         if (answer.status() < HttpStatus.BAD_REQUEST.value()) {
             deleteElsewhere(queue, request);
         }
-        response.getOutputStream().write(answer.body());
+        Forwarding.copy(answer, response);
         return false;
     }
 
@@ -98,7 +96,9 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
     public void afterCompletion(
             HttpServletRequest request, HttpServletResponse response, Object handler, @Nullable Exception failure) {
         String queue = queue(request);
-        if (queue != null && response.getStatus() < HttpStatus.BAD_REQUEST.value() && !isPassedOn(request)) {
+        if (queue != null
+                && response.getStatus() < HttpStatus.BAD_REQUEST.value()
+                && !Forwarding.isForwarded(request)) {
             deleteElsewhere(queue, request);
         }
     }
@@ -106,7 +106,8 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
     /** What is deleted at the owner goes also where the queue was before, or that would still be delivered. */
     private void deleteElsewhere(String queue, HttpServletRequest request) {
         if (appliesToFormerOwners(request)) {
-            for (CompletableFuture<Answer> former : instances.askFormer(queue, passedOn(request, new byte[0]))) {
+            for (CompletableFuture<Answer> former :
+                    instances.askFormer(queue, Forwarding.request(request, new byte[0]))) {
                 try {
                     former.join();
                 } catch (CompletionException e) {
@@ -166,19 +167,14 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
 
     /** Sends a GET to the queue's owner with the caller's roles. An error response becomes an exception. */
     JsonNode read(String queue, String path, HttpServletRequest request) {
-        Request caller = passedOn(request, new byte[0]);
-        Answer answer = ask(
-                queue, new Request("GET", PluginApi.ROOT + path, null, caller.body(), caller.user(), caller.roles()));
-        JsonNode body = JSON.readTree(answer.body());
-        if (answer.status() != HttpStatus.OK.value()) {
-            throw new ResponseStatusException(
-                    HttpStatus.valueOf(answer.status()), body.path("message").asString(""));
-        }
-        return body;
+        return Forwarding.json(ask(queue, Forwarding.get(PluginApi.ROOT + path, request)));
     }
 
-    /** Those that this instance has for good. */
-    List<QueueView> own() {
+    /** Those that this instance owns. With shared storage, the instance that the user asked adds those without an owner. */
+    List<QueueView> own(HttpServletRequest request) {
+        if (instances.shareStorage() && !Forwarding.isForwarded(request)) {
+            return queues.queues();
+        }
         return queues.queues().stream()
                 .filter(queue -> instances.ownerOf(queue.definition().name()) == Owner.THIS)
                 .toList();
@@ -187,7 +183,11 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
     /** Whether this instance has the queues of this name. */
     boolean isHere(String queue, HttpServletRequest request) {
         Owner owner = instances.ownerOf(queue);
-        if (owner != Owner.THIS && isPassedOn(request)) {
+        if (owner != Owner.THIS && Forwarding.isForwarded(request)) {
+            if (instances.shareStorage()) {
+                throw new ResponseStatusException(
+                        HttpStatus.SERVICE_UNAVAILABLE, "The queue is moving to another instance; retry");
+            }
             if (appliesToFormerOwners(request) && queues.find(queue).isPresent()) {
                 return true;
             }
@@ -200,13 +200,20 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
         return owner == Owner.THIS;
     }
 
-    static boolean isPassedOn(HttpServletRequest request) {
-        return request.isUserInRole(SecurityConfiguration.INSTANCE);
+    /** The owner's description of a queue that was just created here; empty if it has no other owner. */
+    Optional<JsonNode> describeElsewhere(String queue, HttpServletRequest request) {
+        return instances.shareStorage() && instances.ownerOf(queue) == Owner.ANOTHER
+                ? Optional.of(read(queue, "/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), request))
+                : Optional.empty();
+    }
+
+    boolean hasOwner(String queue) {
+        return instances.ownerOf(queue) != Owner.UNKNOWN;
     }
 
     /** What the instance answers that has a queue. */
     Answer ofOwner(String queue, HttpServletRequest request, byte[] body) {
-        return ask(queue, passedOn(request, body));
+        return ask(queue, Forwarding.request(request, body));
     }
 
     private Answer ask(String queue, Request request) {
@@ -220,7 +227,7 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
 
     /** What all others answer, by address; nobody is asked on behalf of another instance. */
     Map<String, CompletableFuture<Answer>> ofOthers(HttpServletRequest request, byte[] body) {
-        return isPassedOn(request) ? Map.of() : instances.askOthers(passedOn(request, body));
+        return Forwarding.isForwarded(request) ? Map.of() : instances.askOthers(Forwarding.request(request, body));
     }
 
     /**
@@ -257,8 +264,16 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
                 failed.add(new FailedNode(other.getKey(), reason(e)));
             }
         }
-        queues.sort(Comparator.comparing(QueueRouting::name));
-        ObjectNode answer = page.put(PluginApi.object(), "data", queues, QueueRouting::name, Function.identity(), more);
+        // During a takeover a queue may be listed twice; the peer's entry is that of the owner.
+        Map<String, JsonNode> byName = new TreeMap<>();
+        queues.forEach(queue -> byName.put(name(queue), queue));
+        ObjectNode answer = page.put(
+                PluginApi.object(),
+                "data",
+                List.copyOf(byName.values()),
+                QueueRouting::name,
+                Function.identity(),
+                more);
         if (!failed.isEmpty()) {
             answer.withObject("/meta").putPOJO("failed_nodes", failed);
         }
@@ -271,19 +286,5 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
 
     static String reason(CompletionException failure) {
         return String.valueOf(NestedExceptionUtils.getMostSpecificCause(failure).getMessage());
-    }
-
-    private static Request passedOn(HttpServletRequest request, byte[] body) {
-        String query = request.getQueryString();
-        return new Request(
-                request.getMethod(),
-                request.getRequestURI().substring(request.getContextPath().length())
-                        + (query == null ? "" : "?" + query),
-                request.getContentType(),
-                body,
-                String.valueOf(request.getRemoteUser()),
-                Stream.of(SecurityConfiguration.VIEWER, SecurityConfiguration.PAYLOADS)
-                        .filter(request::isUserInRole)
-                        .toList());
     }
 }

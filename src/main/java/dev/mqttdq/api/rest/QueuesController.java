@@ -49,6 +49,7 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -108,7 +109,7 @@ class QueuesController {
         requireEnabled();
         Map<String, CompletableFuture<Answer>> others = routing.ofOthers(request, new byte[0]);
         long free = freeBytes();
-        return polled.answer(QueueRouting.list(page, routing.own(), queue -> tree(queue, free), others));
+        return polled.answer(QueueRouting.list(page, routing.own(request), queue -> tree(queue, free), others));
     }
 
     @PostMapping({QUEUES, QUEUES_TOO})
@@ -118,7 +119,7 @@ class QueuesController {
         List<String> ignored = ignoreEmqxFields(body);
         EmqxQueueFields.resolveLimitAliases(body, Map.of());
         // A peer has already validated the request, and an auto-created queue may have a name that the API rejects.
-        boolean fromPeer = QueueRouting.isPassedOn(request);
+        boolean fromPeer = Forwarding.isForwarded(request);
         MessageQueueSettings settings = fromPeer
                 ? MessageQueueReader.stored(body)
                 : MessageQueueReader.created(body, configured().queues());
@@ -137,8 +138,11 @@ class QueuesController {
         QueueView created = queues.create(settings);
         configured().queues().warnings(settings).forEach(text -> log.warn("Queue {}: {}", settings.name(), text));
         Map<String, Object> tree = tree(created, freeBytes());
-        if (!created.stats().localConnected()) {
-            String problem = created.stats().problem();
+        routing.describeElsewhere(settings.name(), request)
+                .ifPresent(owned -> List.of("node", "stats").forEach(field -> tree.put(field, owned.path(field))));
+        JsonNode stats = JSON.valueToTree(tree.get("stats"));
+        if (!stats.path("local_connected").asBoolean()) {
+            String problem = stats.path("problem").stringValue(null);
             tree.put(
                     "warnings",
                     List.of("nothing is stored yet, because the queue is not subscribed at the local broker: "
@@ -269,6 +273,9 @@ class QueuesController {
         request.setAttribute(AuditLog.WHAT, body.keySet());
         queues.options(
                 MessageQueueReader.options(queues.options(), body, configured().queues()));
+        if (configured().engine().isShared()) {
+            return ResponseEntity.noContent().build();
+        }
         List<String> failed = new ArrayList<>();
         routing.ofOthers(request, JSON.writeValueAsBytes(body)).forEach((peer, asked) -> {
             try {
@@ -351,7 +358,9 @@ class QueuesController {
 
     /** Of the volume that all queues lie on. */
     private long freeBytes() {
-        return configured().messageQueuesDir().toFile().getUsableSpace();
+        return configured().engine().isShared()
+                ? 0
+                : configured().messageQueuesDir().toFile().getUsableSpace();
     }
 
     /** Its settings as they are given back, and how it is doing. */
@@ -363,7 +372,8 @@ class QueuesController {
                 EffectiveConfiguration.queue(settings, declared ? configuration.variables() : Map.of());
         EmqxQueueFields.addLimitAliases(tree);
         tree.put("declared", declared);
-        if (configuration.cluster().enabled()) {
+        if (configuration.cluster().enabled()
+                || (configuration.engine().isShared() && routing.hasOwner(settings.name()))) {
             tree.put("node", configuration.nodeName());
         }
         if (queue.paused()) {

@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.ResponseEntity;
@@ -42,6 +44,11 @@ public class AuditLog {
 
     AuditLog(Catalog catalog) {
         this.catalog = catalog;
+        load();
+    }
+
+    private void load() {
+        entries.clear();
         try {
             catalog.read(KEY)
                     .ifPresent(stored -> new String(stored, StandardCharsets.UTF_8)
@@ -63,6 +70,9 @@ public class AuditLog {
     /** The latest first. */
     @GetMapping(PluginApi.BASE + "/audit")
     synchronized ResponseEntity<ObjectNode> latest() {
+        if (catalog.isShared()) {
+            load();
+        }
         List<Entry> latest = new ArrayList<>(entries);
         Collections.reverse(latest);
         return PluginApi.json(PluginApi.object().putPOJO("changes", latest));
@@ -72,17 +82,41 @@ public class AuditLog {
         String shown = Printable.of(action.replace(PluginApi.BASE, "").replace(PluginApi.ROOT, ""));
         Entry entry = new Entry(Instant.now().truncatedTo(ChronoUnit.SECONDS), Printable.of(user), from, shown);
         log.info("audit: {} from {}: {}", entry.user(), from, shown);
+        if (catalog.isShared()) {
+            appendShared(entry);
+            return;
+        }
         entries.add(entry);
         if (entries.size() > KEPT) {
             entries.removeFirst();
         }
         StringBuilder lines = new StringBuilder();
-        entries.forEach(one -> lines.append(JSON.<ObjectNode>valueToTree(one).put("version", VERSION))
-                .append('\n'));
+        entries.forEach(one -> lines.append(line(one)).append('\n'));
         try {
             catalog.write(KEY, lines.toString().getBytes(StandardCharsets.UTF_8), Catalog.Durability.DURABLE);
         } catch (StorageException e) {
             log.warn("Cannot save the audit log: {}", e.getMessage());
         }
+    }
+
+    private static String line(Entry entry) {
+        return JSON.<ObjectNode>valueToTree(entry).put("version", VERSION).toString();
+    }
+
+    private void appendShared(Entry entry) {
+        catalog.update(KEY, stored -> {
+                    List<String> lines = new String(stored.orElse(new byte[0]), StandardCharsets.UTF_8)
+                            .lines()
+                            .toList();
+                    return Stream.concat(
+                                    lines.stream().skip(Math.max(0, lines.size() + 1 - KEPT)), Stream.of(line(entry)))
+                            .collect(Collectors.joining("\n", "", "\n"))
+                            .getBytes(StandardCharsets.UTF_8);
+                })
+                .whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        log.warn("Cannot save the audit log: {}", failure.getMessage());
+                    }
+                });
     }
 }

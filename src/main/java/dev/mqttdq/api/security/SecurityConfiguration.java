@@ -6,6 +6,7 @@ import dev.mqttdq.cluster.PeerAccess;
 import dev.mqttdq.cluster.QueueNode;
 import dev.mqttdq.login.Logins;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.store.Catalog;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import jakarta.servlet.http.HttpServletRequest;
@@ -67,8 +68,11 @@ public class SecurityConfiguration {
             Environment environment,
             AuditLog audit,
             PeerAccess peers,
+            Catalog catalog,
             MeterRegistry meters,
             LongSupplier nanoTime) {
+        String forwarded = PluginApi.ROOT + "/(queue|queues|message_queues)(/.*)?"
+                + (catalog.isShared() ? "|" + PluginApi.BASE + "/(bridges|orphans)/.+" : "");
         Logins logins = new Logins(
                 "api-login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), nanoTime, Logins.DELAY);
         UserDetailsService users = withViewer(operators, environment);
@@ -90,14 +94,17 @@ public class SecurityConfiguration {
                                 .authenticated())
                 .addFilterBefore(
                         (request, response, chain) -> {
-                            letInstanceIn((HttpServletRequest) request, peers);
+                            letInstanceIn((HttpServletRequest) request, peers, forwarded);
                             chain.doFilter(request, response);
                         },
                         AuthorizationFilter.class)
                 .addFilterAfter(
                         (request, response, chain) -> {
                             chain.doFilter(request, response);
-                            note((HttpServletRequest) request, (HttpServletResponse) response, audit);
+                            // A shared audit log gets a forwarded request from the instance that the user asked.
+                            if (!catalog.isShared() || !((HttpServletRequest) request).isUserInRole(INSTANCE)) {
+                                note((HttpServletRequest) request, (HttpServletResponse) response, audit);
+                            }
                         },
                         AuthorizationFilter.class)
                 .addFilterAt(
@@ -167,11 +174,11 @@ public class SecurityConfiguration {
                 && peers.admits(request.getHeader(HttpHeaders.AUTHORIZATION));
     }
 
-    /** Whoever asks another instance about message queues is here who he is there. */
-    private static void letInstanceIn(HttpServletRequest request, PeerAccess peers) {
+    /** Authenticates a request that a peer forwarded to one of these paths as its original user. */
+    private static void letInstanceIn(HttpServletRequest request, PeerAccess peers, String paths) {
         String user = request.getHeader(PeerAccess.USER);
         if (user == null
-                || !request.getServletPath().matches(PluginApi.ROOT + "/(queue|queues|message_queues)(/.*)?")
+                || !request.getServletPath().matches(paths)
                 || !peers.admits(request.getHeader(HttpHeaders.AUTHORIZATION))) {
             return;
         }

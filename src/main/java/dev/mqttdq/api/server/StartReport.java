@@ -41,7 +41,9 @@ class StartReport {
                 Runtime.version().feature(),
                 ProcessHandle.current().pid(),
                 state.source(),
-                configuration.dataDir().toAbsolutePath());
+                configuration.engine().isShared()
+                        ? "Kafka topics " + configuration.engine().deployment() + ".*"
+                        : configuration.dataDir().toAbsolutePath());
         log.info(
                 "Web UI and REST API at {} (user {}), health and metrics on port {}; bridges: {}, message queues: {}",
                 url(),

@@ -1,0 +1,74 @@
+package dev.mqttdq.api.rest;
+
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.security.SecurityConfiguration;
+import dev.mqttdq.queues.Instances.Answer;
+import dev.mqttdq.queues.Instances.Request;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.stream.Stream;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Converts between servlet requests and the requests that one instance forwards to another. */
+final class Forwarding {
+    private static final int MAX_BODY_BYTES = 1 << 20;
+
+    private Forwarding() {}
+
+    static boolean isForwarded(HttpServletRequest request) {
+        return request.isUserInRole(SecurityConfiguration.INSTANCE);
+    }
+
+    static byte[] body(HttpServletRequest request) throws IOException {
+        byte[] body = request.getInputStream().readNBytes(MAX_BODY_BYTES + 1);
+        if (body.length > MAX_BODY_BYTES) {
+            throw new ResponseStatusException(
+                    HttpStatus.CONTENT_TOO_LARGE, "The request body exceeds " + MAX_BODY_BYTES + " bytes");
+        }
+        return body;
+    }
+
+    static Request request(HttpServletRequest request, byte[] body) {
+        String query = request.getQueryString();
+        return new Request(
+                request.getMethod(),
+                request.getRequestURI().substring(request.getContextPath().length())
+                        + (query == null ? "" : "?" + query),
+                request.getContentType(),
+                body,
+                String.valueOf(request.getRemoteUser()),
+                Stream.of(SecurityConfiguration.VIEWER, SecurityConfiguration.PAYLOADS)
+                        .filter(request::isUserInRole)
+                        .toList());
+    }
+
+    /** A GET with the user and roles of the caller. */
+    static Request get(String path, HttpServletRequest request) {
+        Request caller = request(request, new byte[0]);
+        return new Request("GET", path, null, caller.body(), caller.user(), caller.roles());
+    }
+
+    static void copy(Answer answer, HttpServletResponse response) throws IOException {
+        response.setStatus(answer.status());
+        response.setContentType(answer.contentType());
+        if (answer.status() == HttpStatus.SERVICE_UNAVAILABLE.value()) {
+            response.setHeader(HttpHeaders.RETRY_AFTER, PluginApi.RETRY_AFTER_SECONDS);
+        }
+        response.getOutputStream().write(answer.body());
+    }
+
+    /** An error response becomes an exception. */
+    static JsonNode json(Answer answer) {
+        JsonNode body = JsonMapper.shared().readTree(answer.body());
+        if (answer.status() != HttpStatus.OK.value()) {
+            throw new ResponseStatusException(
+                    HttpStatus.valueOf(answer.status()), body.path("message").asString(""));
+        }
+        return body;
+    }
+}

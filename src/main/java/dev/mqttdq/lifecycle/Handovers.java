@@ -1,0 +1,60 @@
+package dev.mqttdq.lifecycle;
+
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.Ownership;
+import dev.mqttdq.store.StorageException;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Stops the units whose lease has changed, and gives them their new one. A handover never unsubscribes or purges. Belongs to the manager's thread. */
+final class Handovers<M extends Managed<?, ?>> {
+    private static final Logger log = LoggerFactory.getLogger(Handovers.class);
+
+    private final Ownership ownership;
+    private final Consumer<List<M>> stop;
+    private final Predicate<LogId> isStopping;
+
+    Handovers(Ownership ownership, Consumer<List<M>> stop, Predicate<LogId> isStopping) {
+        this.ownership = ownership;
+        this.stop = stop;
+        this.isStopping = isStopping;
+    }
+
+    void update(Collection<M> units) {
+        units.stream()
+                .filter(Managed::isWanted)
+                .forEach(unit -> ownership.place(unit.directory(), unit.needsPinning()));
+        List<M> changed = units.stream()
+                .filter(unit -> !unit.holds(ownership.lease(unit.directory())) || isMisplaced(unit))
+                .toList();
+        stop.accept(changed.stream().filter(Managed::isStarted).toList());
+        changed.forEach(unit -> unit.assign(null));
+        if (ownership.isShared()) {
+            // Also without a lease: metrics report a unit that has no owner, and must not show a reset.
+            units.stream().filter(Managed::runsElsewhere).forEach(Managed::restoreCounters);
+        }
+        changed.stream().filter(unit -> !isStopping.test(unit.directory())).forEach(this::assign);
+    }
+
+    private boolean isMisplaced(M unit) {
+        return !ownership.isPinned(unit.directory()) && ownership.isLocal(unit.directory()) && unit.needsPinning();
+    }
+
+    private void assign(M unit) {
+        try {
+            if (isMisplaced(unit)) {
+                ownership.pin(unit.directory());
+            }
+            unit.assign(ownership.lease(unit.directory()));
+        } catch (StorageException e) {
+            log.warn(
+                    "{}: cannot move to the instance that runs the other bridges of its remote: {}; retrying",
+                    unit,
+                    e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.mqttdq.lifecycle;
+
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.QueueCounters;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The pause flag and the counters of a bridge or queue. With a shared catalog they continue at the next owner; otherwise they last
+ * until the process ends. Thread-safe.
+ */
+public final class UnitState {
+    private static final String PUBLISHED = "published";
+
+    private final Catalog catalog;
+    private final QueueCounters counters;
+    private final String pausedKey;
+    private final String countersKey;
+    private volatile boolean paused;
+    private long savedSettlements;
+
+    public UnitState(Catalog catalog, LogId unit, QueueCounters counters) {
+        this.catalog = catalog;
+        this.counters = counters;
+        pausedKey = unit + "/paused";
+        countersKey = unit + "/counters.json";
+    }
+
+    public boolean isPaused() {
+        return catalog.isShared() ? catalog.read(pausedKey).isPresent() : paused;
+    }
+
+    /** @throws StorageException if a shared catalog is unavailable */
+    public void pause(boolean pause) {
+        if (!catalog.isShared()) {
+            paused = pause;
+        } else if (pause) {
+            catalog.write(pausedKey, new byte[0], Catalog.Durability.DURABLE);
+        } else {
+            catalog.delete(pausedKey);
+        }
+    }
+
+    synchronized void saveCounters() {
+        long settlements = counters.dequeue();
+        if (catalog.isShared() && settlements != savedSettlements) {
+            ObjectNode counts = JsonMapper.shared().createObjectNode().put(PUBLISHED, counters.publish());
+            Stream.of(DropReason.values())
+                    .filter(reason -> counters.drop(reason) > 0)
+                    .forEach(reason -> counts.put(reason.label(), counters.drop(reason)));
+            catalog.write(countersKey, JsonMapper.shared().writeValueAsBytes(counts), Catalog.Durability.BEST_EFFORT);
+            savedSettlements = settlements;
+        }
+    }
+
+    /** No partition may be open. */
+    synchronized void restoreCounters() {
+        JsonNode counts = JsonMapper.shared().readTree(catalog.read(countersKey).orElse(new byte[0]));
+        counters.restart(
+                counts.path(PUBLISHED).asLong(0),
+                reason -> counts.path(reason.label()).asLong(0));
+        savedSettlements = counters.dequeue();
+    }
+}
