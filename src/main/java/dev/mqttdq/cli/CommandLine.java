@@ -91,6 +91,7 @@ public final class CommandLine {
                 .addSubcommand(new MessagesCommand(terminal))
                 .addSubcommand(new VerifyCommand(terminal))
                 .addSubcommand(new DrainCommand(terminal))
+                .addSubcommand(new MigrateCommand(terminal))
 
                 // A topic can start with "@" or "-".
                 .setExpandAtFiles(false)

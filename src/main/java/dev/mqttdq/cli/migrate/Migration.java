@@ -1,0 +1,180 @@
+package dev.mqttdq.cli.migrate;
+
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.ingress.LocalSessionNotes;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.ClientIdHash;
+import dev.mqttdq.queues.QueueDefinition;
+import dev.mqttdq.queues.QueueRegistry;
+import dev.mqttdq.store.BridgeLogs;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.MessageClock;
+import dev.mqttdq.store.OrphanQueue;
+import dev.mqttdq.store.PartitionId;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.PartitionQueues;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.PartitionSnapshot;
+import dev.mqttdq.store.QueueCounters;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.disk.DiskEngine;
+import dev.mqttdq.store.disk.MigrationMarker;
+import dev.mqttdq.store.kafka.KafkaImport;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.springframework.boot.ssl.SslBundles;
+
+/** Copies bridges, orphans, queues, dead letters and client IDs. The brokers keep buffering in the same sessions meanwhile. Used once. */
+public final class Migration {
+    private static final List<String> DOCUMENTS = List.of(
+            "message_queues/registry.json",
+            "local-sessions.properties",
+            "local-sessions.properties.drops",
+            "queue-sessions.properties",
+            "queue-sessions.properties.drops",
+            "audit.log");
+    private static final List<String> DOCUMENT_GROUPS = List.of("bridge.filters", "history", "queue-history");
+
+    private final Configuration configuration;
+    private final Consumer<String> progress;
+    private final LongSupplier nanoTime = System::nanoTime;
+    private final MigrationMarker marker;
+    private final Engine disk;
+    private final MessageClock clock;
+    private final PartitionQueues sources;
+
+    public Migration(Configuration configuration, Consumer<String> progress) {
+        this.configuration = configuration;
+        this.progress = progress;
+        marker = new MigrationMarker(configuration.dataDir());
+        if (!marker.hasDiskData()) {
+            throw new StorageException(
+                    StorageException.Kind.IO,
+                    configuration.dataDir() + " holds no bridges or queues; check mqtt-dq.data-dir");
+        }
+        disk = new DiskEngine(configuration, InstantSource.system());
+        clock = new MessageClock(InstantSource.system(), nanoTime, disk.catalog());
+        sources = new PartitionQueues(disk.logs(), clock, nanoTime);
+    }
+
+    /** @throws StorageException if it is incomplete; another run resumes it */
+    public void run(SslBundles bundles) {
+        if (marker.isComplete()) {
+            progress.accept(configuration.dataDir() + " is already migrated.");
+            return;
+        }
+        Map<String, BridgeLogs.Layout> bridges = bridges();
+        List<QueueDefinition> queues = QueueRegistry.stored(disk.catalog(), configuration.queues());
+        // A running service holds the locks of its logs.
+        Stream.concat(
+                        bridges.values().stream().flatMap(layout -> layout.all().stream()),
+                        queues.stream().map(queue -> disk.queueLog(queue.id())))
+                .filter(disk.logs()::exists)
+                .forEach(log -> open(sources, log).close());
+        try (KafkaImport target = new KafkaImport(configuration.engine(), bundles, marker.id(), nanoTime)) {
+            target.connect();
+            marker.save(false);
+            if (!target.isComplete()) {
+                progress.accept("Copied " + copyAll(bridges, queues, target) + " messages.");
+            }
+            target.complete();
+            marker.save(true);
+        }
+        progress.accept("Migration complete. Start the instances with mqtt-dq.engine.type = kafka. "
+                + configuration.dataDir() + " was kept.");
+    }
+
+    private Map<String, BridgeLogs.Layout> bridges() {
+        BridgeLogs logs = disk.bridgeLogs();
+        Map<String, BridgeLogs.Layout> byName = new TreeMap<>();
+        configuration.bridges().values().stream()
+                .filter(bridge -> logs.exists(logs.root(bridge)))
+                .forEach(bridge -> byName.put(bridge.name(), logs.layout(logs.root(bridge))));
+        for (OrphanQueue orphan : logs.orphans(
+                configuration.bridges().values().stream().map(logs::root).toList())) {
+            // On disk, one name can have several directories.
+            String name = byName.containsKey(orphan.bridge())
+                    ? orphan.bridge() + "-" + ClientIdHash.of(orphan.directory().location())
+                    : orphan.bridge();
+            byName.put(name, logs.layout(orphan.directory()));
+        }
+        return byName;
+    }
+
+    private long copyAll(Map<String, BridgeLogs.Layout> bridges, List<QueueDefinition> queues, KafkaImport target) {
+        Engine kafka = target.begin();
+        copyDocuments(kafka.catalog());
+        target.place(bridges.keySet(), queues.stream().map(QueueDefinition::id).toList());
+        PartitionQueues targets = new PartitionQueues(kafka.logs(), InstantSource.system(), nanoTime);
+        long total = 0;
+        for (Map.Entry<String, BridgeLogs.Layout> bridge : bridges.entrySet()) {
+            List<LogId> from = bridge.getValue().all();
+            List<LogId> to = target.mirror(bridge.getKey(), bridge.getValue()).all();
+            for (int i = 0; i < from.size(); i++) {
+                String part = from.get(i).equals(bridge.getValue().deadLetters()) ? "dead letters" : "partition " + i;
+                total += copy("Bridge " + bridge.getKey() + ", " + part, from.get(i), to.get(i), targets);
+            }
+        }
+        for (QueueDefinition queue : queues) {
+            total += copy("Queue " + queue.name(), disk.queueLog(queue.id()), kafka.queueLog(queue.id()), targets);
+            total += copy(
+                    "Queue " + queue.name() + ", dead letters",
+                    disk.deadLetterLog(queue.id()),
+                    kafka.deadLetterLog(queue.id()),
+                    targets);
+        }
+        return total;
+    }
+
+    private void copyDocuments(Catalog target) {
+        // Opening converts the session files of earlier disk formats.
+        DOCUMENTS.stream()
+                .filter(key -> key.endsWith("-sessions.properties"))
+                .forEach(key -> progress.accept(key + ": "
+                        + new LocalSessionNotes(disk.catalog(), key)
+                                .allClientIds()
+                                .size() + " broker sessions"));
+        for (String key : Stream.concat(
+                        DOCUMENTS.stream(),
+                        DOCUMENT_GROUPS.stream().flatMap(group -> disk.catalog().list(group).stream()))
+                .toList()) {
+            try {
+                disk.catalog().read(key).ifPresent(document -> target.write(key, document, Catalog.Durability.DURABLE));
+            } catch (StorageException e) {
+                if (e.kind() != StorageException.Kind.TOO_LARGE || !key.endsWith(".csv")) {
+                    throw e;
+                }
+                progress.accept("warning: skipping a day of the web UI's history: " + e.getMessage());
+            }
+        }
+    }
+
+    private long copy(String name, LogId from, LogId to, PartitionQueues targets) {
+        if (!disk.logs().exists(from)) {
+            return 0;
+        }
+        try (PartitionQueue source = open(sources, from);
+                PartitionQueue target = open(targets, to)) {
+            return LogCopy.copy(source, target, clock, text -> progress.accept(Printable.of(name) + ": " + text));
+        }
+    }
+
+    /** Without limits or keys, so that nothing is dropped or replaced. */
+    private static PartitionQueue open(PartitionQueues engine, LogId log) {
+        PartitionQueue queue = PartitionQueues.await(engine.begin(
+                log, new PartitionId("migrate", 0), PartitionSettings.UNLIMITED, new QueueCounters(), false));
+        PartitionSnapshot opened = queue.snapshot();
+        if (opened.broken()) {
+            queue.close();
+            throw new StorageException(StorageException.Kind.IO, String.valueOf(opened.problem()));
+        }
+        return queue;
+    }
+}
