@@ -1,0 +1,274 @@
+package dev.mqttdq.ha;
+
+import static dev.mqttdq.ha.Site.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.ha.Site.Instance;
+import dev.mqttdq.testkit.KafkaCluster;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.WireClient;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/** Two instances on one Kafka node. Requests and consumers go to the instance that is not the owner. */
+@Tag("system")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class KafkaFeaturesIT {
+    private static final String BASE = Site.bridge("a", "a/#", "") + Site.bridge("b", "b/#", "")
+            + "queues.auto_create.regular {}\nqueues.auto_create.lastvalue = false\nqueues.enable = true\n";
+
+    private Site site;
+
+    @BeforeAll
+    void start(@TempDir Path directory) {
+        site = new Site(KafkaCluster.shared(), "features", directory, 2, BASE);
+        site.startAll();
+        site.awaitBalanced(2);
+    }
+
+    @AfterAll
+    void stop() {
+        if (site != null) {
+            site.close();
+        }
+    }
+
+    @AfterEach
+    void noBugIsLogged() {
+        site.instances.forEach(one -> assertThat(one.process().log().lines().filter(line -> line.contains("bug")))
+                .isEmpty());
+    }
+
+    private void configure(String more) {
+        site.instances.forEach(one -> one.configure(BASE + more));
+    }
+
+    private void awaitOk(String bridge) {
+        eventually(() -> site.running()
+                .forEach(one -> assertThat(one.bridge(bridge).path("status").asString())
+                        .as("%s", one.bridge(bridge))
+                        .isEqualTo("ok")));
+    }
+
+    /** Retries as a client would, because a new slot can cause a takeover at any time. */
+    private void expect(int status, String method, String path) {
+        eventually(() -> {
+            HttpResponse<String> response = site.any().send(method, path, "");
+            assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+        });
+    }
+
+    private void fill(String bridge, String topic, int count) {
+        awaitOk(bridge);
+        expect(204, "POST", "/bridges/" + bridge + "/pause");
+        Publisher.publishAll(site.local, count, 1, topic);
+        eventually(() -> assertThat(site.any()
+                        .process()
+                        .json("/bridges/" + bridge + "/messages")
+                        .path("messages"))
+                .hasSize(count));
+    }
+
+    @Test
+    void bridgeOperationsWorkAtAnyInstanceAndCountersSurviveAHandover() {
+        fill("a", "a/1", 60);
+        Instance owner = site.ownerOfBridge("a");
+        Instance other = site.other(owner);
+        assertThat(other.process().get("/bridges/a/messages/export").body().lines())
+                .hasSize(60);
+        String last = other.process()
+                .json("/bridges/a/messages")
+                .at("/messages/59/id")
+                .asString();
+        long deleted = ServiceProcess.parse(other.send("DELETE", "/bridges/a/messages?id=" + last, ""))
+                .path("deleted")
+                .asLong();
+        assertThat(deleted).isOne();
+        assertThat(other.send("POST", "/bridges/a/resume", "").statusCode()).isEqualTo(204);
+        assertThat(other.send("POST", "/bridges/a/verify?topic=a/probe&count=1", "")
+                        .body())
+                .contains("\"verified\"");
+        eventually(() -> assertThat(other.bridge("a").path("publish").asLong()).isEqualTo(60));
+        eventually(() -> assertThat(owner.process().get("/audit").body()).containsOnlyOnce("/bridges/a/resume"));
+        assertThat(other.send("PUT", "/config", "{\"bridges\": {}}").statusCode())
+                .isEqualTo(409);
+        assertThat(other.process().management("/actuator/prometheus").body())
+                .contains("mqtt_dq_engine_available 1", "mqtt_dq_engine_commit_seconds_count");
+        assertThat(owner.process().managementPost("/actuator/drain", "{}").body())
+                .contains("\"state\":\"drained\"");
+
+        owner.process().terminate();
+        awaitOk("a");
+        JsonNode moved = other.bridge("a");
+        assertThat(List.of(
+                        moved.path("enqueue").asInt(),
+                        moved.path("publish").asInt(),
+                        moved.at("/drop_by_reason/deleted").asInt()))
+                .containsExactly(61, 60, 1);
+        assertThat(site.local.log()).doesNotContain("UNSUBSCRIBE from mqtt-dq-a\n");
+        assertThat(owner.dataDir).doesNotExist();
+        site.startAll();
+        eventually(() -> assertThat(
+                        owner.process().management("/actuator/prometheus").body())
+                .doesNotContain("mqtt_dq_engine_owned_slots 0"));
+    }
+
+    @Test
+    void renameRemovalAndPurge() {
+        configure(Site.bridge("old", "r/#", ""));
+        fill("old", "r/1", 30);
+        configure("");
+        eventually(() -> assertThat(site.any()
+                        .process()
+                        .json("/bridges")
+                        .at("/orphans/0/disk_bytes")
+                        .asLong(0))
+                .isPositive());
+        eventually(() -> site.running()
+                .forEach(one -> assertThat(one.process()
+                                .json("/orphans/old")
+                                .path("messages")
+                                .asInt())
+                        .isEqualTo(30)));
+        try (Subscriber subscriber = Subscriber.to(site.remote, "r/#")) {
+            configure(Site.bridge("new", "r/#", "renamed_from = old"));
+            assertThat(subscriber.awaitDistinct(30).outOfOrder()).isEmpty();
+        }
+        configure("");
+        expect(200, "DELETE", "/orphans/new");
+        eventually(() -> assertThat(KafkaCluster.shared().topics("features."))
+                .noneMatch(topic -> topic.matches(".*bridge-(old|new).*")));
+    }
+
+    @Test
+    void nothingIsPurgedOrUnsubscribedWhileConfigurationsDiffer() {
+        String wanted = Site.bridge("kept", "k/#", "");
+        configure(wanted);
+        fill("kept", "k/1", 10);
+        Instance owner = site.ownerOfBridge("kept");
+        owner.configure(BASE + wanted + "bridges.kept.enable = false");
+        eventually(() -> assertThat(site.other(owner).process().get("/status").body())
+                .contains("degraded", "the configuration differs"));
+        Publisher.publishAll(site.local, 10, 1, "k/2");
+        owner.configure(BASE);
+        eventually(() -> assertThat(
+                        site.other(owner).bridge("kept").path("status_reason").asString())
+                .contains("does not have it in its configuration"));
+        assertThat(owner.send("DELETE", "/orphans/kept", "").body()).contains("still be configured");
+        owner.configure(BASE + Site.bridge("kept", "other/#", ""));
+        eventually(() -> assertThat(owner.bridge("kept").path("local_connected").asBoolean())
+                .isTrue());
+        Publisher.publishAll(site.local, 10, 1, "k/3");
+        configure(wanted);
+        eventually(
+                () -> assertThat(owner.process().json("/bridges/kept/messages").path("messages"))
+                        .hasSize(30));
+
+        configure(wanted + "bridges.kept.enable = false");
+        eventually(() ->
+                assertThat(KafkaCluster.shared().topics("features.bridge-kept")).isEmpty());
+        eventually(() -> assertThat(site.local.log()).containsPattern("as mqtt-dq-kept .*c1"));
+        assertThat(site.any().bridge("kept").path("status").asString()).isEqualTo("disabled");
+        configure("");
+    }
+
+    @Test
+    void bridgesThatShareAConnectionMoveToOneInstance() {
+        String bridges =
+                "remotes.one.server = \"" + site.remote.address() + "\"\n" + Site.bridge("c1", "c/1", "remote = one")
+                        + Site.bridge("c2", "c/2", "remote = one") + Site.bridge("c3", "c/3", "remote = one");
+        configure(bridges);
+        List<String> names = List.of("c1", "c2", "c3");
+        fill("c1", "c/1", 10);
+        configure(bridges + "remotes.one.connections = 1");
+        eventually(() ->
+                assertThat(names.stream().map(site::ownerOfBridge).distinct()).hasSize(1));
+        try (Subscriber subscriber = Subscriber.to(site.remote, "c/#")) {
+            expect(204, "POST", "/bridges/c1/resume");
+            names.forEach(this::awaitOk);
+            Publisher.publishAll(site.local, 10, 1, "c/2", "c/3");
+            assertThat(subscriber.awaitDistinct(30).outOfOrder()).isEmpty();
+        }
+        configure("");
+        names.forEach(name -> expect(200, "DELETE", "/orphans/" + name));
+    }
+
+    @Test
+    void queuesAreManagedAndConsumedAtAnyInstance() {
+        site.instances.get(0).process().queues().createRegular("failed", "none", "");
+        JsonNode created = ServiceProcess.parse(
+                site.instances
+                        .get(1)
+                        .process()
+                        .queues()
+                        .send(
+                                "POST",
+                                "/queues",
+                                "{\"name\": \"jobs\", \"topic_filter\": \"jobs\", \"is_lastvalue\": false, \"max_deliveries\": 1, \"dead_letter_queue\": \"failed\"}"));
+        assertThat(created.at("/stats/local_connected").asBoolean())
+                .as("%s", created)
+                .isTrue();
+        Publisher.publishAll(site.local, 3, 1, "jobs");
+        Instance other = site.other(site.named(created.path("node")));
+        assertThat(other.process()
+                        .queues()
+                        .send("POST", "/queue/jobs/rename?to=tasks", "")
+                        .statusCode())
+                .isEqualTo(200);
+        try (WireClient client = WireClient.mqtt5(other.listenerPort, "worker")) {
+            client.subscribe("$queue/jobs");
+            client.puback(client.nextPublish(), 0);
+            client.puback(client.nextPublish(), 0x80);
+            client.puback(client.nextPublish(), 0);
+            eventually(
+                    () -> assertThat(other.queue("failed").at("/stats/messages").asInt())
+                            .isOne());
+            eventually(() ->
+                    assertThat(other.queue("tasks").at("/stats/acked").asInt()).isEqualTo(2));
+        }
+        int topics = KafkaCluster.shared().topics("features.queue").size();
+        other.process().queues().delete("tasks");
+        eventually(() -> site.running()
+                .forEach(one ->
+                        assertThat(one.process().queues().exists("tasks")).isFalse()));
+        eventually(
+                () -> assertThat(KafkaCluster.shared().topics("features.queue")).hasSizeLessThan(topics));
+        eventually(() -> assertThat(site.local.log()).containsPattern("as mqtt-dq-queue.jobs.* c1"));
+    }
+
+    @Test
+    void twoInstancesCreateTheSameQueueOnce() {
+        List<CompletableFuture<Integer>> statuses = site.instances.stream()
+                .map(one -> CompletableFuture.supplyAsync(
+                        () -> one.process()
+                                .queues()
+                                .send("POST", "/queues", "{\"name\": \"race\", \"topic_filter\": \"race\"}")
+                                .statusCode(),
+                        task -> new Thread(task).start()))
+                .toList();
+        assertThat(statuses.stream().map(CompletableFuture::join)).containsExactlyInAnyOrder(200, 400);
+    }
+
+    @Test
+    void aSubscriptionCreatesItsQueueBeforeTheSuback() {
+        for (Instance instance : site.instances) {
+            try (WireClient client = WireClient.mqtt5(instance.listenerPort, "creator")) {
+                client.subscribe("$queue/" + instance.name + "/auto/" + instance.name);
+                Publisher.publishAll(site.local, 1, 1, "auto/" + instance.name);
+                assertThat(client.nextPublish().variableHeader().topicName()).isEqualTo("auto/" + instance.name);
+            }
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package dev.mqttdq.ha;
+
+import static dev.mqttdq.ha.Site.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.ha.Site.Instance;
+import dev.mqttdq.testkit.KafkaCluster;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Opens a recording of each Kafka format. {@code -Dfixture.record=true} records a format whose file is missing. */
+@Tag("system")
+class KafkaFormatIT {
+    @ParameterizedTest
+    @ValueSource(ints = 1)
+    void storedDataOpensWhole(int format, @TempDir Path directory) throws IOException {
+        KafkaCluster kafka = KafkaCluster.shared();
+        String deployment = "format-" + format;
+        Path fixture = Path.of("src/test/upgrade/kafka-" + deployment + ".json.gz");
+        try (Site site = new Site(kafka, deployment, directory, 1, Site.bridge("a", "a/#", ""))) {
+            if (Boolean.getBoolean("fixture.record") && Files.notExists(fixture)) {
+                fillAndKill(site);
+                TopicDump.save(kafka, deployment, fixture);
+            } else {
+                TopicDump.restore(kafka, fixture);
+            }
+            site.startAll();
+            site.awaitBalanced(2);
+            Instance instance = site.any();
+            assertThat(instance.bridge("a").path("publish").asInt()).isEqualTo(20);
+            assertThat(instance.bridge("a").path("paused").asBoolean()).isTrue();
+            try (Subscriber subscriber = Subscriber.to(site.remote, "a/#")) {
+                instance.send("POST", "/bridges/a/resume", "");
+                assertThat(subscriber.awaitDistinct(60).outOfOrder()).isEmpty();
+                assertThat(instance.process().status().awaitClosed("a").publish())
+                        .isEqualTo(80);
+            }
+            assertThat(ServiceProcess.parse(instance.process().queues().send("GET", "/queue/values/messages", ""))
+                            .path("messages")
+                            .valueStream()
+                            .map(message -> message.path("topic").asString() + " " + message.path("size")))
+                    .containsExactly("v/old 100", "v/new 600000");
+            assertThat(instance.process().get("/audit").body()).contains("/bridges/a/pause");
+        }
+    }
+
+    /** The old value makes the queue move records, and the large one is split, so the recording has every kind of entry. */
+    private static void fillAndKill(Site site) {
+        site.startAll();
+        ServiceProcess service = site.any().process();
+        service.queues().create("values", "v/#", "\"data_retention_period\": \"36500d\"");
+        site.awaitBalanced(2);
+        try (Publisher publisher = Publisher.to(site.local).payloadBytes(100)) {
+            publisher.publishEach(10, 1, "a/1", "a/2", "v/old");
+            service.status().await("a", stats -> stats.publish() == 20);
+            site.any().send("POST", "/bridges/a/pause", "");
+            publisher.publishEach(30, 1, "a/1", "a/2");
+            publisher.payloadBytes(600_000).publishEach(200, 1, "v/new");
+            eventually(() -> assertThat(
+                            site.any().queue("values").at("/stats/replaced").asInt())
+                    .isEqualTo(208));
+        }
+        service.kill();
+    }
+}

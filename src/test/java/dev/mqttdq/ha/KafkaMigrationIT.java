@@ -1,0 +1,162 @@
+package dev.mqttdq.ha;
+
+import static dev.mqttdq.ha.Site.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.ha.Site.Instance;
+import dev.mqttdq.testkit.KafkaCluster;
+import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.UserShell;
+import dev.mqttdq.testkit.WholeFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Migrates the directory of the previous release with the manual's command, and interrupts it once. */
+@Tag("system")
+class KafkaMigrationIT {
+    private static final String CONFIG = Site.bridge("a", "a/#", "pool_size = 1");
+
+    @TempDir
+    Path directory;
+
+    private static String documented(String language, String containing) throws IOException {
+        return Pattern.compile("(?s)```" + language + "\n(.*?)```")
+                .matcher(Files.readString(Path.of("docs/operations/kafka.md")))
+                .results()
+                .map(block -> block.group(1))
+                .filter(block -> block.contains(containing))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void anInterruptedMigrationResumesWithoutLossOrDuplicates() throws Exception {
+        KafkaCluster kafka = KafkaCluster.shared();
+        String migrate = documented("sh", "migrate").strip();
+        Files.writeString(
+                directory.resolve("application.properties"),
+                documented("properties", "engine.type").replaceFirst("kafka-0.*", kafka.servers())
+                        + "mqtt-dq.engine.name=migrated\nmqtt-dq.engine.kafka.replication_factor=1\n");
+        try (Site site = new Site(kafka, "migrated", directory, 1, CONFIG + "bridges.a.buffer_pool_size = 2");
+                UserShell shell = new UserShell(directory, Map.of());
+                Publisher publisher = Publisher.to(site.local).payloadBytes(40_000)) {
+            Instance instance = site.instances.get(0);
+            instance.builder.property(
+                    "mqtt-dq.data-dir", directory.resolve("data").toString());
+            ServiceProcess.Builder disk = ServiceProcess.builder("migrated-disk", directory.resolve("data"))
+                    .release("a2d9aea")
+                    .property(
+                            "mqtt-dq.config-file",
+                            directory.resolve("bridges.conf").toString());
+            configureDisk(site, 1);
+            site.remote.stop();
+            try (ServiceProcess old = disk.start().awaitReady()) {
+                fill(site, old, publisher);
+                assertThat(shell.run("! " + migrate)).contains("Cannot migrate", "another process");
+            }
+            publisher.publishEach(10, 1, "a/1", "jobs");
+            assertThat(instance.start().awaitExit()).isOne();
+            assertThat(instance.process().log()).contains("Run 'mqtt-dq migrate'");
+
+            try (UserShell interrupted = new UserShell(directory, Map.of())) {
+                Path output = Files.createFile(directory.resolve("first.txt"));
+                interrupted.startJobs(migrate + " > first.txt &\n");
+                await().atMost(Site.PATIENCE)
+                        .untilAsserted(() -> assertThat(output).content().contains("of 2000 messages"));
+            }
+            instance.builder.property("mqtt-dq.data-dir", instance.dataDir.toString());
+            instance.start();
+            eventually(() -> assertThat(Ports.accepts(instance.process().managementPort()))
+                    .isTrue());
+            eventually(
+                    () -> assertThat(instance.bridge("a").path("status_reason").asString())
+                            .contains("migration to Kafka is incomplete"));
+            assertThat(shell.run(migrate))
+                    .contains("2000 messages, resumed after", "Copied 2025 messages", "Migration complete");
+
+            site.awaitBalanced(2);
+            assertThat(instance.send("POST", "/bridges/a/pause", "").statusCode())
+                    .isEqualTo(204);
+            site.remote.start();
+            try (Subscriber subscriber = Subscriber.to(site.remote, "a/#")) {
+                instance.send("POST", "/bridges/a/resume", "");
+                assertThat(subscriber.awaitDistinct(2_030).outOfOrder()).isEmpty();
+                assertThat(subscriber.log().duplicates()).isZero();
+            }
+            eventually(() -> assertThat(
+                            instance.queue("jobs").at("/stats/messages").asInt())
+                    .isEqualTo(3));
+            eventually(() -> assertThat(ServiceProcess.parse(
+                                    instance.process().queues().send("GET", "/queue/jobs/messages?state=dead", ""))
+                            .path("messages"))
+                    .hasSize(12));
+
+            assertThat(shell.run(migrate)).contains("already migrated");
+            try (ServiceProcess refused = disk.packaged().start()) {
+                assertThat(refused.awaitExit()).isOne();
+                assertThat(refused.log()).contains("was migrated to Kafka");
+            }
+            Files.delete(directory.resolve("data/migration.properties"));
+            assertThat(shell.run("! " + migrate)).contains("are running; stop them first");
+            instance.process().terminate();
+            assertThat(shell.run("! " + migrate)).contains("already holds other data");
+            assertReturnToDisk(site, disk);
+        }
+    }
+
+    private void assertReturnToDisk(Site site, ServiceProcess.Builder disk) throws IOException {
+        site.remote.stop();
+        Path classes = directory.resolve("classes.txt");
+        try (ServiceProcess back = disk.jvmOption("-Xlog:class+load:file=" + classes + "::filecount=0")
+                .start()
+                .awaitReady()) {
+            assertThat(back.status().bridge("a").enqueue())
+                    .as("nothing was deleted")
+                    .isEqualTo(2_020);
+            back.terminate();
+        }
+        assertThat(Files.readAllLines(classes))
+                .isNotEmpty()
+                .filteredOn(line -> line.contains("org.apache.kafka") || line.contains("store.kafka"))
+                .isEmpty();
+    }
+
+    private void configureDisk(Site site, int partitions) {
+        WholeFile.write(
+                directory.resolve("bridges.conf"),
+                CONFIG
+                        + """
+                local.server = "%s"
+                remotes.far.server = "%s"
+                queues.listener.port = %d
+                bridges.a.buffer_pool_size = %d
+                """.formatted(
+                                        site.local.address(),
+                                        site.remote.address(),
+                                        site.instances.get(0).listenerPort,
+                                        partitions));
+    }
+
+    /** Two generations of a bridge, and a queue with dead letters. */
+    private void fill(Site site, ServiceProcess old, Publisher publisher) {
+        old.queues()
+                .createRegular("jobs", "jobs", "\"dead_letter_limits\": true, \"limits\": {\"max_message_count\": 3}");
+        publisher.publishEach(5, 1, "jobs");
+        publisher.publishEach(1_000, 1, "a/1", "a/2");
+        old.status().await("a", stats -> stats.enqueue() == 2_000);
+        configureDisk(site, 2);
+        eventually(() -> assertThat(old.json("/stats/a").at("/bridge/buffers")).hasSize(3));
+        publisher.publishEach(10, 1, "a/1", "a/2");
+        old.status().await("a", stats -> stats.enqueue() == 2_020);
+    }
+}
