@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
@@ -33,7 +34,7 @@ final class BridgeBench {
     private final String version;
     private final String maxInflight;
 
-    private BridgeBench(String[] args) {
+    BridgeBench(String[] args) {
         messages = args.length > 0 ? Integer.parseInt(args[0]) : 100_000;
         qos = args.length > 1 ? Integer.parseInt(args[1]) : 1;
         version = args.length > 2 ? args[2] : "v4";
@@ -46,7 +47,7 @@ final class BridgeBench {
 
     private void run() throws Exception {
         Figures theirs = mosquitto();
-        Figures ours = service();
+        Figures ours = service(UnaryOperator.identity());
         double plain = plainSubscriber();
         System.out.printf("%n%d messages of %d bytes, QoS %d, %s:%n%n", messages, PAYLOAD_BYTES, qos, version);
         System.out.println("| what | messages/s | µs of CPU a message | mosquitto's bridge, messages/s | ratio |");
@@ -63,11 +64,11 @@ final class BridgeBench {
     }
 
     /** @param cpuMicros of the service, for each message */
-    private record Figure(double perSecond, double cpuMicros) {}
+    record Figure(double perSecond, double cpuMicros) {}
 
-    private record Figures(Figure live, Figure onto, Figure off) {}
+    record Figures(Figure live, Figure onto, Figure off) {}
 
-    private static void row(String what, Figure ours, Figure theirs) {
+    static void row(String what, Figure ours, Figure theirs) {
         System.out.printf(
                 "| %s | %,.0f | %.1f | %,.0f | %.2f |%n",
                 what, ours.perSecond, ours.cpuMicros, theirs.perSecond, ours.perSecond / theirs.perSecond);
@@ -97,19 +98,19 @@ final class BridgeBench {
         }
     }
 
-    private Figures service() throws Exception {
+    Figures service(UnaryOperator<ServiceProcess.Builder> options) throws Exception {
         Path data = Files.createTempDirectory("bridge-bench");
         try (Mosquitto remote = broker();
                 Mosquitto local = broker();
-                ServiceProcess service = ServiceProcess.builder("bench", data)
-                        // What java -jar does by itself.
-                        .jvmOption("-XX:TieredStopAtLevel=4")
-                        .jvmOption("-XX:-UseSerialGC")
-                        .jvmOption("-XX:+UseG1GC")
-                        .jvmOption("-Xmx512m")
-                        .jvmOption("-XX:-UseDynamicNumberOfCompilerThreads")
-                        .config(CONFIG.formatted(local.address(), remote.address(), version)
-                                + "bridges.bench.max_inflight = " + maxInflight)
+                ServiceProcess service = options.apply(ServiceProcess.builder("bench", data)
+                                // What java -jar does by itself.
+                                .jvmOption("-XX:TieredStopAtLevel=4")
+                                .jvmOption("-XX:-UseSerialGC")
+                                .jvmOption("-XX:+UseG1GC")
+                                .jvmOption("-Xmx512m")
+                                .jvmOption("-XX:-UseDynamicNumberOfCompilerThreads")
+                                .config(CONFIG.formatted(local.address(), remote.address(), version)
+                                        + "bridges.bench.max_inflight = " + maxInflight + reconnectDelay()))
                         .start()
                         .awaitReady()) {
             service.status().awaitOk("bench");
@@ -129,6 +130,11 @@ final class BridgeBench {
                 return figures;
             });
         }
+    }
+
+    /** As for mosquitto's bridge; otherwise a drain includes the back-off of the last connection. Earlier releases lack both settings. */
+    private String reconnectDelay() {
+        return maxInflight.equals("auto") ? "\nremotes.far.max_reconnect_delay_s = 1" : "";
     }
 
     /** How fast the local broker gives messages to anybody. */
@@ -153,7 +159,7 @@ final class BridgeBench {
         return perSecond;
     }
 
-    private static Mosquitto broker() {
+    static Mosquitto broker() {
         Mosquitto broker = Mosquitto.builder()
                 .lines("log_type none", "max_queued_messages 1000000", "max_inflight_messages 1000")
                 .build();
@@ -211,6 +217,9 @@ final class BridgeBench {
         try (LoadClient subscriber = subscribing.join()) {
             // Of the second half: by then all connections are back from their different back-offs.
             double seconds = subscriber.awaitArrived(messages) ? 2 * subscriber.secondsOfSecondHalf() : Double.NaN;
+            System.out.printf(
+                    "Drain: the remote broker used %.1f µs of CPU per message%n",
+                    (double) cpuMicros(remote.pid()) / messages);
             return new Figures(live, onto, figure(seconds, cpu.micros() - cpuBefore));
         }
     }
@@ -223,13 +232,20 @@ final class BridgeBench {
      * Of a process, as Linux counts it, without Java's compilers, which must not come and go: these rest when a service has run
      * for a while.
      */
-    private static long cpuMicros(long pid) throws IOException {
+    static long cpuMicros(long pid) throws IOException {
         Path process = Path.of("/proc/" + pid);
         long ticks = ticks(Files.readString(process.resolve("stat")));
         try (Stream<Path> threads = Files.list(process.resolve("task"))) {
             for (Path thread : threads.toList()) {
-                String stat = Files.readString(thread.resolve("stat"));
-                ticks -= stat.contains("CompilerThre") ? ticks(stat) : 0;
+                try {
+                    String stat = Files.readString(thread.resolve("stat"));
+                    ticks -= stat.contains("CompilerThre") ? ticks(stat) : 0;
+                } catch (IOException e) {
+                    // Idle store threads exit at any time.
+                    if (Files.exists(thread)) {
+                        throw e;
+                    }
+                }
             }
         }
         return ticks * 1_000_000 / TICKS_PER_SECOND;

@@ -47,7 +47,8 @@ final class LinkBench {
 
     public static void main(String[] args) throws Exception {
         List<String> rows = new ArrayList<>();
-        for (String link : args.length > 0 ? List.of(args) : List.of("64:600", "10000:80", "10000:600")) {
+        for (String link :
+                args.length > 0 ? List.of(args) : List.of("64:600", "10000:80", "10000:600", "2000:1200", "50000:20")) {
             LinkBench bench = new LinkBench(link);
             rows.addAll(
                     List.of(bench.service(false), bench.service(true), bench.mosquitto(false), bench.mosquitto(true)));
@@ -64,7 +65,7 @@ final class LinkBench {
     private static Mosquitto broker(int maxInflight, String... lines) {
         Mosquitto broker = Mosquitto.builder()
                 .maxInflight(maxInflight)
-                .lines("log_type none")
+                .lines("log_type none", "max_queued_messages 10000000")
                 .lines(lines)
                 .build();
         broker.start();
@@ -77,6 +78,8 @@ final class LinkBench {
                 Mosquitto local = broker(1_000);
                 EmulatedLink link = linkTo(remote);
                 ServiceProcess service = ServiceProcess.builder("link-bench", data)
+                        // The default; tests turn the optimizing compiler off.
+                        .jvmOption("-XX:TieredStopAtLevel=4")
                         .config(CONFIG.formatted(
                                 local.address(),
                                 link.port(),
@@ -86,7 +89,13 @@ final class LinkBench {
                         .awaitReady()) {
             service.status().awaitOk("bulk");
             service.status().awaitOk("alarms");
-            return measure(tuned ? "mqtt-dq, auto window, priority, v5" : "mqtt-dq, default", local, remote, link);
+            // Stored first, so that the machine does not have to store and drain at once.
+            operate(service, "pause");
+            return measure(
+                    tuned ? "mqtt-dq, auto window, priority, v5" : "mqtt-dq, default", local, remote, link, () -> {
+                        service.status().await("bulk", stats -> stats.enqueue() >= backlog());
+                        operate(service, "resume");
+                    });
         } finally {
             FileSystemUtils.deleteRecursively(data);
         }
@@ -110,19 +119,28 @@ final class LinkBench {
                     .lines()
                     .findFirst()
                     .orElseThrow();
-            return measure(version + (tuned ? ", window " + window : ", default"), local, remote, link);
+            return measure(version + (tuned ? ", window " + window : ", default"), local, remote, link, () -> {});
         }
     }
 
-    private String measure(String bridge, Mosquitto local, Mosquitto remote, EmulatedLink link) throws Exception {
+    private static void operate(ServiceProcess service, String action) {
+        service.managementPost("/actuator/bridges/bulk", "{\"action\": \"" + action + "\"}");
+    }
+
+    private int backlog() {
+        return 5 * PHASE_SECONDS * (kbit * 1_000 / 8 / PAYLOAD_BYTES);
+    }
+
+    private String measure(String bridge, Mosquitto local, Mosquitto remote, EmulatedLink link, Runnable whenPublished)
+            throws Exception {
         try (LoadClient publisher = new LoadClient(local.port(), "publisher");
                 LoadClient counter = new LoadClient(remote.port(), "counter").subscribe("devices/#", 0);
                 Publisher alarm = Publisher.to(local);
                 Subscriber alarms = Subscriber.to(remote, "alarm")) {
             long bytesPerSecond = kbit * 1_000L / 8;
-            long started = System.nanoTime();
-            publisher.publish((int) (4 * PHASE_SECONDS * bytesPerSecond / PAYLOAD_BYTES), 1, PAYLOAD_BYTES);
-            TimeUnit.NANOSECONDS.sleep(started + TimeUnit.SECONDS.toNanos(PHASE_SECONDS) - System.nanoTime());
+            publisher.publish(backlog(), 1, PAYLOAD_BYTES);
+            whenPublished.run();
+            TimeUnit.SECONDS.sleep(PHASE_SECONDS);
 
             long bytesBefore = link.bytesDelivered();
             int messagesBefore = counter.arrived();

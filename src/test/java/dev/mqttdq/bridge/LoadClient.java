@@ -45,6 +45,7 @@ final class LoadClient implements AutoCloseable {
     private int expected = Integer.MAX_VALUE;
     private long halfArrived;
     private long lastArrival;
+    private long longestGap;
 
     LoadClient(int port, String clientId) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
@@ -247,7 +248,9 @@ final class LoadClient implements AutoCloseable {
     private void count(int number) {
         if (!arrived.get(number)) {
             arrived.set(number);
-            lastArrival = System.nanoTime();
+            long now = System.nanoTime();
+            longestGap = Math.max(longestGap, now - lastArrival);
+            lastArrival = now;
             distinct++;
             halfArrived = distinct == expected / 2 ? lastArrival : halfArrived;
             if (distinct >= expected) {
@@ -263,5 +266,12 @@ final class LoadClient implements AutoCloseable {
 
     synchronized int arrived() {
         return distinct;
+    }
+
+    /** The longest time between two new messages since the last call, in nanoseconds. */
+    synchronized long takeLongestGap() {
+        long gap = longestGap;
+        longestGap = 0;
+        return gap;
     }
 }

@@ -1,0 +1,177 @@
+package dev.mqttdq.bridge;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.testkit.KafkaCluster;
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.ServiceProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.springframework.util.FileSystemUtils;
+
+/** Measures the Kafka engine against one Kafka node, with instances on 256 MB of heap. Arguments select the parts. */
+final class EngineBench {
+    private static final int BACKLOG = 1_000_000;
+    private static final int PAYLOAD_BYTES = 256;
+    private static final int TAKEOVERS = 3;
+    private static final int BRIDGES = 12;
+
+    private final KafkaCluster kafka;
+    private final Path directory;
+    private final List<ServiceProcess> instances = new ArrayList<>();
+
+    private EngineBench(KafkaCluster kafka, Path directory) {
+        this.kafka = kafka;
+        this.directory = directory;
+    }
+
+    public static void main(String[] args) throws Exception {
+        Awaitility.setDefaultTimeout(Duration.ofMinutes(5));
+        Path directory = Files.createTempDirectory("engine-bench");
+        try (KafkaCluster kafka = KafkaCluster.of(1)) {
+            for (String part : args.length > 0 ? List.of(args) : List.of("throughput", "takeover", "spread")) {
+                new EngineBench(kafka, directory).run(part);
+            }
+        } finally {
+            FileSystemUtils.deleteRecursively(directory);
+        }
+    }
+
+    private void run(String part) throws Exception {
+        try (Mosquitto local = BridgeBench.broker();
+                Mosquitto remote = BridgeBench.broker()) {
+            switch (part) {
+                case "throughput" -> throughput();
+                case "takeover" -> takeover(local, remote);
+                case "spread" -> spread(local, remote);
+                default -> throw new IllegalArgumentException("unknown part: " + part);
+            }
+        } finally {
+            instances.forEach(ServiceProcess::close);
+        }
+    }
+
+    private void throughput() throws Exception {
+        BridgeBench bench = new BridgeBench(new String[0]);
+        UnaryOperator<ServiceProcess.Builder> common =
+                service -> service.jvmOption("-Xmx256m").property("mqtt-dq.remotes.far.max_reconnect_delay_s", "1");
+        BridgeBench.Figures disk = bench.service(common);
+        BridgeBench.Figures shared = bench.service(service ->
+                kafka.configure(common.apply(service), UUID.randomUUID().toString(), "only"));
+        System.out.println(
+                "\n| Phase | Kafka engine, messages/s | Service CPU, µs/message | Disk engine, messages/s | Ratio |\n|---|---:|---:|---:|---:|");
+        BridgeBench.row("Live", shared.live(), disk.live());
+        BridgeBench.row("Storing", shared.onto(), disk.onto());
+        BridgeBench.row("Draining", shared.off(), disk.off());
+    }
+
+    private ServiceProcess start(String deployment, String config) {
+        String node = deployment + "-" + instances.size();
+        ServiceProcess started = kafka.configure(
+                        ServiceProcess.builder(node, directory.resolve(node)), deployment, node)
+                .config(config)
+                .start();
+        instances.add(started);
+        return started.awaitReady();
+    }
+
+    /** The pause is the longest gap between two new messages at the remote broker. The rate limit keeps the backlog from draining. */
+    private void takeover(Mosquitto local, Mosquitto remote) throws Exception {
+        String config = BridgeBench.CONFIG.formatted(local.address(), remote.address(), "v4")
+                + "bridges.bench.max_publish_rate = 100";
+        start("takeover", config).status().awaitOk("bench");
+        System.out.println("\n| Signal to the owner | Backlog | Pause, s |\n|---|---:|---:|");
+        try (LoadClient publisher = new LoadClient(local.port(), "publisher");
+                LoadClient subscriber = new LoadClient(remote.port(), "subscriber").subscribe("fwd/#", 1)) {
+            int total = BACKLOG + BACKLOG / 20;
+            publisher.publish(total, 1, PAYLOAD_BYTES);
+            await().pollInterval(Duration.ofSeconds(1))
+                    .until(() -> instances.get(0).status().bridge("bench").enqueue() >= total);
+            for (int i = 0; i < TAKEOVERS; i++) {
+                measurePause("SIGKILL", ServiceProcess::kill, config, subscriber);
+                measurePause("SIGTERM", ServiceProcess::terminate, config, subscriber);
+            }
+        }
+    }
+
+    private void measurePause(String name, Consumer<ServiceProcess> signal, String config, LoadClient subscriber) {
+        ServiceProcess owner = instances.get(instances.size() - 1);
+        long backlog = start("takeover", config).status().awaitOk("bench").buffered();
+        subscriber.takeLongestGap();
+        signal.accept(owner);
+        int before = subscriber.arrived();
+        await().until(() -> subscriber.arrived() > before + 200);
+        System.out.printf("| %s | %,d | %.1f |%n", name, backlog, subscriber.takeLongestGap() / 1e9);
+    }
+
+    private void spread(Mosquitto local, Mosquitto remote) throws Exception {
+        String config = "local.server = \"%s\"\nremotes.far.server = \"%s\"\n"
+                        .formatted(local.address(), remote.address())
+                + IntStream.range(0, BRIDGES)
+                        .mapToObj(index ->
+                                "bridges.b%d { remote = far, remote_topic = \"${topic}\", filter_topic = [%s] }\n"
+                                        .formatted(
+                                                index,
+                                                IntStream.iterate(index, topic -> topic < 100, topic -> topic + BRIDGES)
+                                                        .mapToObj("\"devices/%d/#\""::formatted)
+                                                        .collect(Collectors.joining(","))))
+                        .collect(Collectors.joining());
+        System.out.println(
+                "\n| Instances | Bridges of each | CPU seconds of each for 60,000 messages | Messages/s |\n|---:|---|---|---:|");
+        for (int count = 1; count <= 3; count++) {
+            start("spread", config);
+            await().pollInterval(Duration.ofSeconds(1))
+                    .until(() -> owned().stream().allMatch(bridges -> bridges == BRIDGES / instances.size()));
+            forward(20_000, local, remote);
+            List<Long> before = cpuMicros();
+            double rate = forward(60_000, local, remote);
+            List<Long> after = cpuMicros();
+            System.out.printf(
+                    "| %d | %s | %s | %,.0f |%n",
+                    count,
+                    owned(),
+                    IntStream.range(0, count)
+                            .mapToObj(i -> "%.1f".formatted((after.get(i) - before.get(i)) / 1e6))
+                            .toList(),
+                    rate);
+        }
+    }
+
+    private List<Long> owned() {
+        return instances.stream()
+                .map(one -> ServiceProcess.parse(one.management("/actuator/bridges"))
+                        .path("bridges")
+                        .valueStream()
+                        .filter(bridge -> bridge.path("status").asString().equals("ok"))
+                        .count())
+                .toList();
+    }
+
+    private List<Long> cpuMicros() throws IOException {
+        List<Long> all = new ArrayList<>();
+        for (ServiceProcess one : instances) {
+            all.add(BridgeBench.cpuMicros(one.pid()));
+        }
+        return all;
+    }
+
+    private static double forward(int messages, Mosquitto local, Mosquitto remote) throws Exception {
+        try (LoadClient subscriber = new LoadClient(remote.port(), "subscriber").subscribe("devices/#", 1);
+                LoadClient publisher = new LoadClient(local.port(), "publisher")) {
+            long begun = System.nanoTime();
+            publisher.publish(messages, 1, PAYLOAD_BYTES);
+            await().until(() -> subscriber.arrived() == messages);
+            return messages / ((subscriber.lastArrival() - begun) / 1e9);
+        }
+    }
+}
