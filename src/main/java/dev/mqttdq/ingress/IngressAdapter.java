@@ -68,6 +68,7 @@ public final class IngressAdapter extends MessageProducerSupport {
 
     private volatile @Nullable SubscribingConnection replayingRetained;
     private final Copies copies;
+    private final LocalSessionNotes notes;
     private final RepeatedWarning slowDisk;
 
     private final AtomicLong arrivals = new AtomicLong();
@@ -106,6 +107,7 @@ public final class IngressAdapter extends MessageProducerSupport {
             EnqueueCounter enqueued,
             SourceMonitor monitor) {
         this.monitor = monitor;
+        this.notes = notes;
         this.subscription = subscription;
         this.handOver = handOver;
         this.enqueued = enqueued;
@@ -333,7 +335,8 @@ public final class IngressAdapter extends MessageProducerSupport {
             discard(topic, publish.skipped());
             return false;
         }
-        if (!wanted.filter().matches(topic)) {
+        // While configurations differ, an earlier filter may be the one that another instance wants.
+        if (!wanted.filter().matches(topic) && (!earlierFilters.matches(topic) || notes.mayUnsubscribe())) {
             if (!earlierFilters.matches(topic)) {
                 discard(
                         DropReason.UNMATCHED,
