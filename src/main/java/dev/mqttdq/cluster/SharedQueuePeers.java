@@ -89,14 +89,14 @@ final class SharedQueuePeers extends RemoteQueues {
         return registry.find(queue).map(definition -> engine.queueLog(definition.id()));
     }
 
-    /** Any instance can create a queue, or say that it does not exist. */
+    /** Any instance with a current registry can create a queue, or say that it does not exist. */
     @Override
     public Owner ownerOf(String queue) {
         return unit(queue)
                 .map(unit -> ownership.owner(unit) == null
                         ? Owner.UNKNOWN
                         : ownership.isLocal(unit) ? Owner.THIS : Owner.ANOTHER)
-                .orElse(Owner.THIS);
+                .orElseGet(() -> engine.problem() == null ? Owner.THIS : Owner.UNKNOWN);
     }
 
     @Override
@@ -162,8 +162,9 @@ final class SharedQueuePeers extends RemoteQueues {
         Optional<LogId> unit = unit(queue);
         return unit.map(ownership::owner)
                 .map(owner -> ask(owner.address(), request))
-                .orElseGet(() -> CompletableFuture.failedFuture(
-                        new PeerException(unit.map(ownership::whyUnowned).orElse("the queue was deleted"))));
+                .orElseGet(() -> CompletableFuture.failedFuture(new PeerException(unit.map(ownership::whyUnowned)
+                        .or(() -> Optional.ofNullable(engine.problem()))
+                        .orElse("the queue was deleted"))));
     }
 
     @Override

@@ -66,7 +66,9 @@ final class KafkaErrors {
         if (cause instanceof UnknownTopicOrPartitionException) {
             return "the topic is missing in Kafka; restore it, or purge its bridge or queue to start empty";
         }
-        if (cause instanceof TimeoutException) {
+        // The producer has no type of its own for records that timed out in an earlier request.
+        if (cause instanceof TimeoutException
+                || String.valueOf(cause.getMessage()).contains("hasn't received acknowledgment")) {
             return "timeout: Kafka is unreachable or has too few in-sync replicas";
         }
         if (isFenced(cause)) {

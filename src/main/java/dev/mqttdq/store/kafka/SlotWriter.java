@@ -86,6 +86,10 @@ final class SlotWriter implements Lease {
         return state == State.ACTIVE;
     }
 
+    boolean isClaiming() {
+        return state == State.CLAIMING;
+    }
+
     boolean hasEnded() {
         return state == State.ENDED;
     }
@@ -117,9 +121,7 @@ final class SlotWriter implements Lease {
     }
 
     synchronized void opened(TopicPartition partition) {
-        if (state == State.CLAIMING) {
-            throw new StorageException(StorageException.Kind.IO, "slot " + slot + " is not claimed yet");
-        }
+
         if (!openLogs.add(partition)) {
             throw new StorageException(
                     StorageException.Kind.LOCKED, "Kafka partition " + partition + " is already open");

@@ -58,8 +58,11 @@ final class Units {
         return Optional.ofNullable(find(root)).orElseThrow(() -> notOwned(root));
     }
 
+    /** Never one that is still claiming: it waits for the catalog, so a catalog change must not wait for it. */
     SlotWriter writer(LogId root) {
-        return Optional.ofNullable(group.writer(get(root).slot())).orElseThrow(() -> notOwned(root));
+        return Optional.ofNullable(group.writer(get(root).slot()))
+                .filter(writer -> !writer.isClaiming())
+                .orElseThrow(() -> notOwned(root));
     }
 
     private static StorageException notOwned(LogId root) {
