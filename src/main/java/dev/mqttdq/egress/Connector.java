@@ -498,7 +498,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         if (flow.throttledFor(now) > 0) {
             pumpTask.runWithin(Duration.ofNanos(flow.throttledFor(now)));
         } else {
-            feeds.forEach(feed -> feed.replenish(window.readAhead()));
+            feeds.forEach(feed -> feed.replenish(window.readAhead(now())));
         }
     }
 

@@ -4,18 +4,23 @@ import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.OutboundPublish;
+import java.time.Duration;
 
 /** Limits the unacknowledged messages of one connection. Belongs to the connector's loop. */
 public final class InflightWindow {
 
     private static final int MIN_READ_AHEAD = 32;
     private static final int MAX_READ_AHEAD = 1_024;
+    private static final long PERIOD = Duration.ofMillis(50).toNanos();
 
     private final int maxInflight;
     private int receiveMaximum;
     private int maxQos2;
     private int messages;
     private int qos2;
+    private long periodStart;
+    private int completedInPeriod;
+    private int completedInLastPeriod;
 
     /** @param maxInflight 0 leaves the window to the link */
     public InflightWindow(int maxInflight) {
@@ -42,6 +47,7 @@ public final class InflightWindow {
 
     public void remove(OutboundPublish publish) {
         messages--;
+        completedInPeriod++;
         qos2 -= publish.qos() == Qos.EXACTLY_ONCE ? 1 : 0;
     }
 
@@ -58,10 +64,17 @@ public final class InflightWindow {
         return messages >= receiveMaximum || qos2 >= maxQos2 ? Bottleneck.RECEIVE_MAXIMUM : Bottleneck.WINDOW;
     }
 
-    /** How many messages to read from a partition at a time. */
-    public int readAhead() {
-        return maxInflight == Integer.MAX_VALUE
+    /** How many messages to read from a partition at a time. Each read wakes a store thread, so a fast connection reads more than its window. */
+    public int readAhead(long now) {
+        long elapsed = now - periodStart;
+        if (elapsed >= PERIOD || elapsed < 0) {
+            completedInLastPeriod = elapsed < 2 * PERIOD ? completedInPeriod : 0;
+            completedInPeriod = 0;
+            periodStart = now;
+        }
+        int forWindow = maxInflight == Integer.MAX_VALUE
                 ? Math.max(MIN_READ_AHEAD, Math.min(MAX_READ_AHEAD, 2 * messages))
                 : maxInflight;
+        return Math.max(forWindow, Math.min(MAX_READ_AHEAD, completedInLastPeriod));
     }
 }
