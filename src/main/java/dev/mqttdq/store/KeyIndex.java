@@ -1,5 +1,6 @@
 package dev.mqttdq.store;
 
+import dev.mqttdq.store.MessageTag.KeyHash;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -16,10 +17,8 @@ final class KeyIndex {
 
     private static final int FEW = 1_000;
 
-    private final Map<Hash, Newest> newest = new HashMap<>();
+    private final Map<KeyHash, Newest> newest = new HashMap<>();
     private final MessageDigest digest;
-
-    private record Hash(long high, long low) {}
 
     /** @param resentArrival the original arrival time of a resent dead letter; {@link Long#MAX_VALUE} for any other message */
     record Newest(long offset, int bytes, long resentArrival) {}
@@ -34,8 +33,8 @@ final class KeyIndex {
 
     /** Adds the last appended message, and returns the outdated one of its key: the earlier one, or a resent message itself. */
     @Nullable
-    Newest put(String key, Newest message, SettledOffsets settled) {
-        Hash hash = hash(key);
+    Newest put(KeyHash hash, Newest message, SettledOffsets settled) {
+
         Newest before = newest.put(hash, message);
         if (before != null && before.resentArrival() > message.resentArrival() && !settled.contains(before.offset())) {
             return newest.put(hash, before);
@@ -43,9 +42,9 @@ final class KeyIndex {
         return before;
     }
 
-    private Hash hash(String key) {
+    KeyHash hash(String key) {
         ByteBuffer hash = ByteBuffer.wrap(digest.digest(key.getBytes(StandardCharsets.UTF_8)));
-        return new Hash(hash.getLong(), hash.getLong());
+        return new KeyHash(hash.getLong(), hash.getLong());
     }
 
     /** Forgets what has ended, each time that this may be the half of all: so it takes little time for each message. */

@@ -40,6 +40,8 @@ final class PartitionContent {
     private boolean indexed;
     /** Null where there are no keys, or none are known yet. */
     private @Nullable KeyIndex keys;
+
+    private @Nullable Tagger tagger;
     /** Whether more can be handed out without anything having changed. */
     private boolean passing;
 
@@ -74,29 +76,57 @@ final class PartitionContent {
         boolean keyed = settings.use() == Use.LAST_VALUE_QUEUE || settings.use() == Use.LATEST_OF_BRIDGE;
         keys = keyed ? new KeyIndex() : null;
         handOut.startOver();
-        if (keyed || settings.priority() != null) {
-            read(settled.low(), log.endOffset(), record -> {
-                StoredMessage message = decode(record);
-                if (message != null) {
-                    index(message.message(), message.key(), record.offset(), record.size());
-                }
-            });
-        }
+        tagger = keyed || settings.priority() != null ? new Tagger(settings, keys) : null;
+        log.readTags(tagger, this::index);
         indexed = true;
     }
 
-    private void index(BridgeMessage message, @Nullable String ownKey, long offset, int bytes) {
-        String key = settings.use() == Use.LATEST_OF_BRIDGE ? message.topic() : ownKey;
-        boolean resent = settings.use() == Use.LATEST_OF_BRIDGE && Append.RESENT.equals(ownKey);
-        KeyIndex.Newest added = new KeyIndex.Newest(offset, bytes, resent ? message.arrivedAtMillis() : Long.MAX_VALUE);
-        KeyIndex.Newest outdated = keys == null || key == null ? null : keys.put(key, added, settled);
+    private final class Tagger implements PartitionLog.Tagger {
+        private final PartitionSettings rules;
+        private final @Nullable KeyIndex hashes;
+
+        Tagger(PartitionSettings rules, @Nullable KeyIndex hashes) {
+            this.rules = rules;
+            this.hashes = hashes;
+        }
+
+        @Override
+        public String scheme() {
+            return rules.use() + " " + rules.priority();
+        }
+
+        @Override
+        public void read(long from, long to, Consumer<MessageTag> reader) {
+            PartitionContent.this.read(from, to, record -> {
+                StoredMessage message = decode(record);
+                if (message != null) {
+                    reader.accept(tag(message.message(), message.key(), record.offset(), record.size()));
+                }
+            });
+        }
+
+        MessageTag tag(BridgeMessage message, @Nullable String ownKey, long offset, int bytes) {
+            String key = rules.use() == Use.LATEST_OF_BRIDGE ? message.topic() : ownKey;
+            boolean resent = rules.use() == Use.LATEST_OF_BRIDGE && Append.RESENT.equals(ownKey);
+            ToIntFunction<BridgeMessage> priority = rules.priority();
+            return new MessageTag(
+                    offset,
+                    bytes,
+                    hashes == null || key == null ? null : hashes.hash(key),
+                    resent ? message.arrivedAtMillis() : Long.MAX_VALUE,
+                    priority == null ? 0 : priority.applyAsInt(message));
+        }
+    }
+
+    private void index(MessageTag tag) {
+        KeyIndex.Newest added = new KeyIndex.Newest(tag.offset(), tag.bytes(), tag.resentArrival());
+        KeyIndex.Newest outdated = keys == null || tag.key() == null ? null : keys.put(tag.key(), added, settled);
         if (outdated != null && !handOut.supersede(outdated.offset()) && !settled.contains(outdated.offset())) {
             end(outdated.offset(), outdated.bytes());
             unrecorded.add(Settlement.dropped(DropReason.REPLACED), 0, 1);
         }
-        ToIntFunction<BridgeMessage> priority = settings.priority();
-        if (priority != null && handOut.get(offset) == null) {
-            handOut.prefer(offset, priority.applyAsInt(message));
+        if (settings.priority() != null && handOut.get(tag.offset()) == null) {
+            handOut.prefer(tag.offset(), tag.priority());
         }
     }
 
@@ -116,8 +146,8 @@ final class PartitionContent {
         for (int i = 0; i < sizes.length; i++) {
             Append stored = messages.get(i);
             limits.noteDue(stored.message().arrivedAtMillis());
-            if (indexed) {
-                index(stored.message(), stored.key(), firstOffset + i, sizes[i]);
+            if (indexed && tagger != null) {
+                index(tagger.tag(stored.message(), stored.key(), firstOffset + i, sizes[i]));
             }
         }
     }

@@ -29,6 +29,27 @@ public interface PartitionLog {
         void read(long from, long to, Consumer<StoredRecord> reader);
     }
 
+    /** Derives tags from records. */
+    interface Tagger {
+        /** Differs between taggers that derive different tags. */
+        String scheme();
+
+        /** Reads the unsettled records of a range through the partition. */
+        void read(long from, long to, Consumer<MessageTag> reader);
+    }
+
+    /**
+     * Reports the tags of all unsettled records, in order. A log whose reads are slow may store tags, and use the tagger for that until
+     * the next call.
+     *
+     * @param tagger null if the partition needs no tags
+     */
+    default void readTags(@Nullable Tagger tagger, Consumer<MessageTag> reader) {
+        if (tagger != null) {
+            tagger.read(settled().low(), endOffset(), reader);
+        }
+    }
+
     /** A live view, changed only by {@link #settle} and {@link #lose}. */
     SettledOffsets settled();
 
@@ -75,7 +96,7 @@ public interface PartitionLog {
 
     boolean isReclaimDue();
 
-    /** One bounded step of freeing the storage of settled records. */
+    /** One bounded step of maintenance, such as freeing the storage of settled records. */
     void reclaim(LiveRecords live);
 
     /**

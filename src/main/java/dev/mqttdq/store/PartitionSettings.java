@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param use what the partition is for
  * @param limits what else bounds it
  * @param priority says of a message of a queue, from 0 to 9, how much it is to be preferred; null: none is. Where it is not equal to the
- *     one before, all messages are read for it.
+ *     one before, all messages are read for it. Its {@code toString} must identify it across processes.
  */
 public record PartitionSettings(
         long segmentBytes,

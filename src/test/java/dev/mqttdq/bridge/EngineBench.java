@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.ServiceProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.springframework.util.FileSystemUtils;
+import tools.jackson.databind.JsonNode;
 
 /** Measures the Kafka engine against one Kafka node, with instances on 256 MB of heap. Arguments select the parts. */
 final class EngineBench {
@@ -25,6 +27,7 @@ final class EngineBench {
     private static final int PAYLOAD_BYTES = 256;
     private static final int TAKEOVERS = 3;
     private static final int BRIDGES = 12;
+    private static final int QUEUES = 2_000;
 
     private final KafkaCluster kafka;
     private final Path directory;
@@ -53,6 +56,7 @@ final class EngineBench {
             switch (part) {
                 case "throughput" -> throughput();
                 case "takeover" -> takeover(local, remote);
+                case "queues" -> queues(local);
                 case "spread" -> spread(local, remote);
                 default -> throw new IllegalArgumentException("unknown part: " + part);
             }
@@ -144,6 +148,31 @@ final class EngineBench {
                             .mapToObj(i -> "%.1f".formatted((after.get(i) - before.get(i)) / 1e6))
                             .toList(),
                     rate);
+        }
+    }
+
+    /** Not run by default, because creating the topics takes minutes. */
+    private void queues(Mosquitto local) {
+        String config = "local.server = \"%s\"\nqueues { max_queue_count = %d, listener.port = %d }\n"
+                        .formatted(local.address(), QUEUES, Ports.free())
+                + IntStream.range(0, QUEUES)
+                        .mapToObj("queues.declare.q%1$d.topic_filter = \"q/%1$d\"\n"::formatted)
+                        .collect(Collectors.joining());
+        for (String phase : List.of("create", "reopen")) {
+            long begun = System.nanoTime();
+            ServiceProcess service = start("queues", config);
+            await().pollInterval(Duration.ofSeconds(3))
+                    .until(() ->
+                            ServiceProcess.parse(service.management("/actuator/health/queues"))
+                                            .findValues("local_connected")
+                                            .stream()
+                                            .filter(JsonNode::asBoolean)
+                                            .count()
+                                    == QUEUES);
+            System.out.printf(
+                    "%,d queues, %s: all subscribed %.0f s after the start%n",
+                    QUEUES, phase, (System.nanoTime() - begun) / 1e9);
+            service.terminate();
         }
     }
 

@@ -107,7 +107,7 @@ class KafkaFailoverIT {
                                     .isTrue());
                             for (String queue : NAMES) {
                                 List<QueueConsumer> all = consumers.computeIfAbsent(queue, any -> new ArrayList<>());
-                                all.forEach(QueueConsumer::close);
+                                all.forEach(QueueConsumer::kill);
                                 all.add(closing(
                                         QueueConsumer.start(instance.listenerPort, "mqttv5", "$queue/" + queue)));
                             }

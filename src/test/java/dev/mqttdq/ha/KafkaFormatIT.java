@@ -11,6 +11,7 @@ import dev.mqttdq.testkit.Subscriber;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,16 +44,24 @@ class KafkaFormatIT {
                 assertThat(instance.process().status().awaitClosed("a").publish())
                         .isEqualTo(80);
             }
-            assertThat(ServiceProcess.parse(instance.process().queues().send("GET", "/queue/values/messages", ""))
+            assertThat(ServiceProcess.parse(
+                                    instance.process().queues().send("GET", "/queue/values/messages?topic=v/%2B", ""))
                             .path("messages")
                             .valueStream()
                             .map(message -> message.path("topic").asString() + " " + message.path("size")))
                     .containsExactly("v/old 100", "v/new 600000");
+            assertThat(instance.queue("values").at("/stats/messages").asInt()).isEqualTo(22);
+            long bytes = instance.queue("values").at("/stats/bytes").asLong();
+            Publisher.publishAll(site.local, 1, 1, "v/key/0");
+            eventually(
+                    () -> assertThat(instance.queue("values").at("/stats/bytes").asLong())
+                            .as("the stored key is replaced")
+                            .isLessThan(bytes));
             assertThat(instance.process().get("/audit").body()).contains("/bridges/a/pause");
         }
     }
 
-    /** The old value makes the queue move records, and the large one is split, so the recording has every kind of entry. */
+    /** The old value makes the queue move records, and the large ones are split and tagged, so the recording has every kind of entry. */
     private static void fillAndKill(Site site) {
         site.startAll();
         ServiceProcess service = site.any().process();
@@ -63,10 +72,14 @@ class KafkaFormatIT {
             service.status().await("a", stats -> stats.publish() == 20);
             site.any().send("POST", "/bridges/a/pause", "");
             publisher.publishEach(30, 1, "a/1", "a/2");
-            publisher.payloadBytes(600_000).publishEach(200, 1, "v/new");
+            publisher.payloadBytes(600_000).publishEach(60, 1, "v/new");
             eventually(() -> assertThat(
                             site.any().queue("values").at("/stats/replaced").asInt())
-                    .isEqualTo(208));
+                    .isEqualTo(68));
+            IntStream.range(0, 20).forEach(key -> publisher.publish("v/key/" + key, 1));
+            eventually(() -> assertThat(
+                            site.any().queue("values").at("/stats/messages").asInt())
+                    .isEqualTo(22));
         }
         service.kill();
     }

@@ -33,7 +33,7 @@ class KafkaSecurityIT {
     @Test
     void eachMissingPermissionIsNamedAndWorkBeginsOnceAllAreGranted(@TempDir Path directory) throws IOException {
         CertificateAuthority authority = CertificateAuthority.create(directory, "kafka");
-        KeyPairFiles server = authority.issue("127.0.0.1");
+        KeyPairFiles server = authority.issue(CertificateAuthority.KeyFormat.PKCS8, "127.0.0.1");
         Path keyStore = Files.writeString(
                 directory.resolve("server.pem"),
                 Files.readString(server.key()) + Files.readString(server.certificate()));

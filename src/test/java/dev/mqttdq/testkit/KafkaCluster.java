@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -216,6 +217,11 @@ public final class KafkaCluster implements AutoCloseable {
                 .filter(node -> node.process == null)
                 .forEach(node -> node.process = node.java("kafka.Kafka", node.file.toString()));
         await("Kafka listens")
+                .failFast(
+                        "a node exited; see target/service-logs/kafka-*.log",
+                        () -> nodes.stream()
+                                .anyMatch(node ->
+                                        !Objects.requireNonNull(node.process).isAlive()))
                 .atMost(PATIENCE)
                 .until(() -> nodes.stream().allMatch(node -> Ports.accepts(node.proxiedPort)));
         await("Kafka is in sync")

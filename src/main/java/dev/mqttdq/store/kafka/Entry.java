@@ -38,7 +38,9 @@ record Entry(Type type, byte[] body, long from, long to) {
         /** A {@link LogIndex}. */
         CHECKPOINT('C'),
         /** Blocks copied from old extents, under the same offsets. Ignored until a checkpoint refers to them. */
-        MOVED('M');
+        MOVED('M'),
+        /** The {@link StoredTags} of some extents. Ignored until a checkpoint refers to it. */
+        TAGS('T');
 
         private final byte code;
 

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 /** A range of a log that is read and cached as a whole. Owned by the partition's thread. */
 final class Extent {
     static final int TARGET_BYTES = 256 << 10;
-    static final int ENCODED_BYTES = 7 * Long.BYTES + 1;
+    static final int ENCODED_BYTES = 9 * Long.BYTES + 1;
 
     /** Its messages have the offsets {@code [first, end)}. */
     final long first;
@@ -27,6 +27,11 @@ final class Extent {
 
     long bytes;
 
+    /** The Kafka offsets of the entry that holds its tags; both 0 if there is none. */
+    long tagsFrom;
+
+    long tagsTo;
+
     Extent(long first, long from, long position, boolean moved) {
         this.first = first;
         this.from = from;
@@ -36,7 +41,12 @@ final class Extent {
 
     void encode(ByteBuffer target) {
         target.putLong(first).putLong(from).putLong(position).put((byte) (moved ? 1 : 0));
-        target.putLong(end).putLong(to).putLong(messages).putLong(bytes);
+        target.putLong(end)
+                .putLong(to)
+                .putLong(messages)
+                .putLong(bytes)
+                .putLong(tagsFrom)
+                .putLong(tagsTo);
     }
 
     static Extent decode(ByteBuffer source) {
@@ -45,6 +55,8 @@ final class Extent {
         extent.to = source.getLong();
         extent.messages = source.getLong();
         extent.bytes = source.getLong();
+        extent.tagsFrom = source.getLong();
+        extent.tagsTo = source.getLong();
         return extent;
     }
 }

@@ -3,6 +3,7 @@ package dev.mqttdq.store.kafka;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.Block;
 import dev.mqttdq.store.BlockBuilder;
+import dev.mqttdq.store.MessageTag;
 import dev.mqttdq.store.PartitionLog;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.SettledOffsets;
@@ -42,13 +43,14 @@ final class KafkaLog implements PartitionLog {
     private final ByteBuffer settlement = ByteBuffer.allocate(Long.BYTES + Integer.BYTES);
     private ByteArrayOutputStream settlements = new ByteArrayOutputStream();
     private @Nullable Block lastRead;
+    private @Nullable Tagger tagger;
     private long lost;
     private long trimmedPosition;
     private long bytesSinceCheckpoint;
     private int entriesSinceCheckpoint;
     private long checkpointBytes;
     private boolean checkpointRequired;
-    private boolean moving;
+    private boolean maintaining;
     private @Nullable StorageException failure;
     private volatile @Nullable String trimProblem;
 
@@ -273,24 +275,52 @@ final class KafkaLog implements PartitionLog {
 
     @Override
     public boolean isReclaimDue() {
-        return !moving && failure == null && index.isSparse();
+        return !maintaining && failure == null && (index.isSparse() || (tagger != null && index.needsTags()));
     }
 
     @Override
+    public void readTags(@Nullable Tagger next, Consumer<MessageTag> reader) {
+        tagger = next;
+        if (next != null) {
+            index.useTagScheme(next.scheme());
+            StoredTags.readAll(index, entries, next, reader);
+        }
+    }
+
+    /** A failure of its write is reported by the next append or checkpoint. */
+    @Override
     public void reclaim(LiveRecords live) {
+        if (tagger != null && index.needsTags()) {
+            writeTags(tagger);
+        } else {
+            moveOldest(live);
+        }
+        maintaining = true;
+    }
+
+    private void writeTags(Tagger current) {
+        List<Extent> extents = index.nextUntagged();
+        write(Entry.Type.TAGS, StoredTags.encode(extents, current), entry -> {
+            if (current.equals(tagger)) {
+                index.tagged(extents, entry);
+            }
+            maintaining = false;
+        });
+    }
+
+    private void moveOldest(LiveRecords live) {
         List<Extent> old = index.beginMove();
         Blocks blocks = new Blocks();
         live.read(
                 old.get(0).first,
                 old.get(old.size() - 1).end,
                 record -> blocks.next(record.offset(), record.size()).add(record));
-        // A failure is reported by the next write.
+
         write(Entry.Type.MOVED, blocks.encode(), entry -> {
             index.finishMove(old, entry);
             old.forEach(cache::remove);
-            moving = false;
+            maintaining = false;
         });
-        moving = true;
     }
 
     @Override

@@ -4,9 +4,13 @@ import dev.mqttdq.store.Block;
 import dev.mqttdq.store.SettledOffsets;
 import dev.mqttdq.store.Totals;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,10 +20,13 @@ import org.jspecify.annotations.Nullable;
 final class LogIndex {
     private static final long SLACK_BYTES = 4 << 20;
     private static final int MAX_MERGED_EXTENTS = 16;
+    private static final int EXTENTS_TAGGED_TOGETHER = 8;
 
     private final SettledOffsets settled;
     private final TreeMap<Long, Extent> byOffset = new TreeMap<>();
     private final TreeMap<Long, Extent> byKafkaOffset = new TreeMap<>();
+    private final Set<Extent> untagged = new LinkedHashSet<>();
+    private long tagScheme;
     private @Nullable Extent growing;
     private long endOffset;
     private long appliedTo;
@@ -126,6 +133,9 @@ final class LogIndex {
     }
 
     private void add(Extent extent) {
+        if (extent.tagsTo == 0) {
+            untagged.add(extent);
+        }
         byOffset.put(extent.first, extent);
         byKafkaOffset.put(extent.from, extent);
         messages += extent.messages;
@@ -133,6 +143,7 @@ final class LogIndex {
     }
 
     private void remove(Extent extent) {
+        untagged.remove(extent);
         byOffset.remove(extent.first);
         byKafkaOffset.remove(extent.from);
         messages -= extent.messages;
@@ -177,15 +188,53 @@ final class LogIndex {
         }
     }
 
+    List<Extent> extents() {
+        return List.copyOf(byOffset.values());
+    }
+
+    /** Discards the stored tags of any other scheme. */
+    void useTagScheme(String scheme) {
+        long hash =
+                UUID.nameUUIDFromBytes(scheme.getBytes(StandardCharsets.UTF_8)).getLeastSignificantBits();
+        if (hash != tagScheme) {
+            tagScheme = hash;
+            for (Extent extent : byOffset.values()) {
+                extent.tagsFrom = 0;
+                extent.tagsTo = 0;
+                untagged.add(extent);
+            }
+        }
+    }
+
+    boolean needsTags() {
+        return untagged.size() > EXTENTS_TAGGED_TOGETHER;
+    }
+
+    List<Extent> nextUntagged() {
+        return untagged.stream()
+                .filter(extent -> !extent.equals(growing))
+                .limit(EXTENTS_TAGGED_TOGETHER)
+                .toList();
+    }
+
+    void tagged(List<Extent> extents, Entry tags) {
+        for (Extent extent : extents) {
+            extent.tagsFrom = tags.from();
+            extent.tagsTo = tags.to();
+            untagged.remove(extent);
+        }
+    }
+
     byte[] encode() {
         byte[] offsets = settled.encode();
         ByteBuffer target = ByteBuffer.allocate(
-                Integer.BYTES + offsets.length + 3 * Long.BYTES + byOffset.size() * Extent.ENCODED_BYTES);
+                Integer.BYTES + offsets.length + 4 * Long.BYTES + byOffset.size() * Extent.ENCODED_BYTES);
         target.putInt(offsets.length)
                 .put(offsets)
                 .putLong(endOffset)
                 .putLong(appliedTo)
-                .putLong(position);
+                .putLong(position)
+                .putLong(tagScheme);
         byOffset.values().forEach(extent -> extent.encode(target));
         return target.array();
     }
@@ -198,6 +247,7 @@ final class LogIndex {
         index.endOffset = source.getLong();
         index.appliedTo = source.getLong();
         index.position = source.getLong();
+        index.tagScheme = source.getLong();
         while (source.hasRemaining()) {
             index.add(Extent.decode(source));
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
+import dev.mqttdq.store.MessageTag;
 import dev.mqttdq.store.PartitionLog;
 import dev.mqttdq.store.QueueFixture;
 import dev.mqttdq.store.StoredRecord;
@@ -70,6 +71,33 @@ class KafkaLogTest {
         return records.stream().map(StoredRecord::offset).toList();
     }
 
+    private static List<MessageTag> tags(KafkaLog from, int modulus) {
+        List<MessageTag> tags = new ArrayList<>();
+        from.readTags(
+                new PartitionLog.Tagger() {
+                    @Override
+                    public String scheme() {
+                        return "modulo " + modulus;
+                    }
+
+                    @Override
+                    public void read(long first, long end, Consumer<MessageTag> reader) {
+                        readLive(
+                                from,
+                                first,
+                                end,
+                                record -> reader.accept(new MessageTag(
+                                        record.offset(),
+                                        record.size(),
+                                        record.offset() % 3 == 0 ? null : new MessageTag.KeyHash(record.offset(), -1),
+                                        5,
+                                        (int) (record.offset() % modulus))));
+                    }
+                },
+                tags::add);
+        return tags;
+    }
+
     private void settle(long offset) {
         log.settle(offset, read(log, offset).size());
     }
@@ -100,6 +128,7 @@ class KafkaLogTest {
         CompletableFuture<?> appending = CompletableFuture.completedFuture(null);
         CompletableFuture<?> recording = appending;
         int moves = 0;
+        tags(log, 7);
         for (int step = 0; step < 500; step++) {
             int choice = random.nextInt(100);
             if (choice < 25 && appending.isDone()) {
@@ -126,12 +155,14 @@ class KafkaLogTest {
                 appending = CompletableFuture.completedFuture(null);
                 recording = appending;
                 log = open(partition);
+                tags(log, 7);
             } else if (!results.isEmpty()) {
                 results.remove().run();
             }
             KafkaLog recovered = open(partition.copy());
             assertThat(live(recovered)).as("step %d", step).isEqualTo(List.copyOf(expected));
             assertThat(recovered.problem()).isNull();
+            assertThat(tags(recovered, 7)).map(MessageTag::offset).isEqualTo(List.copyOf(expected));
         }
         assertThat(moves).isPositive();
         assertThat(partition.startOffset()).isPositive();
@@ -167,13 +198,20 @@ class KafkaLogTest {
     }
 
     @Test
-    void openingDoesNotReadTheBacklog() {
+    void openingAndIndexingDoNotReadTheBacklog() {
+        tags(log, 7);
         for (int i = 0; i < 400; i++) {
             append(100, 2_000);
             finish();
         }
-        assertThat(open(partition).totals().messages()).isEqualTo(40_000);
+        partition.bytesRead = 0;
+        KafkaLog reopened = open(partition);
+        List<MessageTag> stored = tags(reopened, 7);
         assertThat(partition.bytesRead).isLessThan(partition.bytes() / 2);
+        assertThat(tags(reopened, 4))
+                .as("tags of another scheme are not reused")
+                .allMatch(tag -> tag.priority() == tag.offset() % 4);
+        assertThat(stored).hasSize(40_000).isEqualTo(tags(reopened, 7));
     }
 
     @Test
