@@ -18,9 +18,37 @@ fullnameOverride: ""
 # Labels added to every object and pod.
 commonLabels: {}
 
-# Each replica has its own volume, which remains after a scale-down. More than one replica requires shared subscriptions
-# at the broker and the login Secret. 0 stops the service.
+# With the disk engine, each replica has its own volume, which remains after a scale-down, and more than one replica
+# requires shared subscriptions at the broker and the login Secret. 0 stops the service.
 replicaCount: 1
+
+# The storage engine. A change restarts the pods.
+engine:
+  # disk runs a StatefulSet. kafka runs a Deployment, requires the login Secret, and ignores persistence and drain.
+  type: disk
+  # Prefix of the Kafka topics. Defaults to the namespace and the full name, joined by an underscore. Set it if several
+  # Kubernetes clusters share one Kafka. An upgrade that changes it is refused.
+  name: ""
+  # Required with kafka: none for a new release, migrate to copy the volume of pod 0, or abandon to leave it undelivered.
+  diskBacklog: ""
+  kafka:
+    # Kafka nodes, as host:port.
+    bootstrapServers: []
+    # Replicas of each topic.
+    replicationFactor: 3
+    tls:
+      # Uses TLS with the JVM's trusted CAs. Either Secret also enables TLS.
+      enabled: false
+      # Secret with the CA certificate in ca.crt.
+      caSecretName: ""
+      # Secret with a client certificate in tls.crt and tls.key.
+      clientSecretName: ""
+    sasl:
+      # Secret with the key sasl.jaas.config. Empty disables SASL.
+      secretName: ""
+      mechanism: SCRAM-SHA-512
+    # Further Kafka client properties, such as {request.timeout.ms: 5000}. They are visible in the pod's variables.
+    properties: {}
 
 cluster:
   # Uses shared subscriptions with a single replica too, so that scaling does not reconnect the bridges.
@@ -91,18 +119,18 @@ queues:
       # Cluster or Local, if the type is not ClusterIP.
       externalTrafficPolicy: ""
 
-# Names of Secrets. Pods also start if these do not exist.
+# Names of Secrets. With the disk engine, pods also start if these do not exist.
 secrets:
   # Secret with the API credentials (keys username and password) and the cluster secret (key cluster). The cluster
-  # secret allows reading status and consuming, creating and deleting queues. Defaults to the full name plus -login.
-  # Without it, the service logs a generated password at each start.
+  # secret allows reading status and consuming, creating and deleting queues, and with Kafka operating bridges.
+  # Defaults to the full name plus -login. Without it, the service logs a generated password at each start.
   login: ""
   # Creates the login Secret with random values and keeps them across upgrades. Do not use it with tools that only
   # render the chart, such as Argo CD: each rendering would generate new values.
   generateLogin: false
   # Secret with the EMQXDQ_... keys that the configuration refers to. Defaults to the full name plus -environment.
   environment: ""
-  # Mounts both Secrets as files instead of exposing them as environment variables.
+  # Mounts both Secrets and the SASL Secret as files instead of exposing them as environment variables.
   asFiles: false
 
 # The volume of each replica. An upgrade that changes these values is refused.
@@ -181,7 +209,7 @@ networkPolicy:
   managementFrom: []
   # Peers that may consume message queues.
   queuesFrom: []
-  # NetworkPolicy egress rules; include DNS, the brokers and the Kubernetes API. An empty list allows all egress.
+  # NetworkPolicy egress rules; include DNS, the brokers, all Kafka nodes and the Kubernetes API. An empty list allows all egress.
   egress: []
 
 # For the Prometheus operator.
@@ -206,7 +234,7 @@ dashboard:
   annotations: {}
 
 # "helm test" checks that every replica is ready and accepted its configuration and, given a login Secret, that the
-# cluster is complete.
+# cluster is complete. With Kafka, it checks one replica, the cluster and the engine.
 tests:
   # An image with sh, wget, grep, tr and base64.
   image: busybox:1.37
@@ -214,7 +242,7 @@ tests:
   # The outcome "acknowledged, not verified" passes.
   verify: {}
 
-# Annotations of the StatefulSet.
+# Annotations of the StatefulSet or Deployment.
 annotations: {}
 # Annotations of the pod.
 podAnnotations: {}

@@ -75,7 +75,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{/* "true" if the replicas use shared subscriptions. */}}
 {{- define "mqtt-dq.clustered" -}}
-{{- if or .Values.cluster.enabled (gt (int .Values.replicaCount) 1) }}true{{ end }}
+{{- if and (not (include "mqtt-dq.kafka" .)) (or .Values.cluster.enabled (gt (int .Values.replicaCount) 1)) }}true{{ end }}
 {{- end }}
 
 {{/* The key application.yaml. Cluster mode and the peer list are here, so that scaling restarts no pod. */}}

@@ -1,4 +1,4 @@
-{{/* Shared by the StatefulSet and the configuration check, so that both see the same settings. */}}
+{{/* Shared by the service and the hooks, so that all see the same settings. */}}
 {{- define "mqtt-dq.environment" -}}
 env:
   - name: JAVA_TOOL_OPTIONS
@@ -38,11 +38,15 @@ env:
     value: {{ default (include "mqtt-dq.fullname" .) .Values.cluster.shareGroup | quote }}
   - name: MQTT_DQ_KUBERNETES_CONFIG_MAP
     value: {{ include "mqtt-dq.fullname" . }}
+  {{- if include "mqtt-dq.kafka" . }}
+  {{- include "mqtt-dq.kafkaEnvironment" . | nindent 2 }}
+  {{- else }}
   - name: MQTT_DQ_KUBERNETES_STATEFUL_SET
     value: "true"
   - name: MQTT_DQ_KUBERNETES_DRAIN_TIMEOUT
     value: {{ ternary (int .Values.drain.deadlineSeconds) 0 .Values.drain.enabled }}s
-  # The ConfigMap lists the peers, so discovery and its permissions are not needed.
+  {{- end }}
+  # The ConfigMap or Kafka lists the peers, so discovery and its permissions are not needed.
   - name: SPRING_CLOUD_KUBERNETES_DISCOVERY_ENABLED
     value: "false"
   # Always set: by default the port opens as soon as a queue exists.
@@ -99,4 +103,11 @@ envFrom:
             - {key: password, path: login/spring.security.user.password}
             - {key: password, path: SPRING_SECURITY_USER_PASSWORD}
             - {key: cluster, path: login/mqtt-dq.cluster.secret}
+      {{- with and (include "mqtt-dq.kafka" .) ((.Values.engine.kafka).sasl).secretName }}
+      - secret:
+          name: {{ quote . }}
+          optional: true
+          items:
+            - {key: sasl.jaas.config, path: login/mqtt-dq.engine.kafka.properties.sasl.jaas.config}
+      {{- end }}
 {{- end }}

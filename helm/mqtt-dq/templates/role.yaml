@@ -11,7 +11,7 @@ rules:
     resources: [configmaps]
     resourceNames: [{{ include "mqtt-dq.fullname" . }}]
     verbs: [get, list, watch]
-  {{- if .Values.drain.enabled }}
+  {{- if and .Values.drain.enabled (not (include "mqtt-dq.kafka" .)) }}
   # To distinguish a scale-down from a restart.
   - apiGroups: [apps]
     resources: [statefulsets]

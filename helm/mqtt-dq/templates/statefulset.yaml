@@ -1,4 +1,5 @@
 {{- include "mqtt-dq.validate" . -}}
+{{- if not (include "mqtt-dq.kafka" .) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -18,135 +19,7 @@ spec:
     matchLabels:
       {{- include "mqtt-dq.selectorLabels" . | nindent 6 }}
   template:
-    metadata:
-      labels:
-        {{- merge (include "mqtt-dq.selectorLabels" . | fromYaml) (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml | nindent 8 }}
-      {{- with .Values.podAnnotations }}
-      annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-    spec:
-      serviceAccountName: {{ include "mqtt-dq.serviceAccountName" . }}
-      # Service link variables would collide with MQTT_DQ_* settings.
-      enableServiceLinks: false
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
-      {{- end }}
-      terminationGracePeriodSeconds: {{ add .Values.shutdownTimeoutSeconds (ternary .Values.drain.deadlineSeconds 0 .Values.drain.enabled) }}
-      securityContext:
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
-      {{- with .Values.initContainers }}
-      initContainers:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      containers:
-        - name: mqtt-dq
-          image: {{ include "mqtt-dq.image" . | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args:
-            - --mqtt-dq.config-file=/config/bridges.conf
-            - --mqtt-dq.data-dir=/data
-            - --spring.cloud.kubernetes.config.name={{ include "mqtt-dq.fullname" . }}
-            {{- with .Values.extraArgs }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
-          {{- include "mqtt-dq.environment" . | nindent 10 }}
-          ports:
-            - name: http
-              containerPort: 8080
-            - name: management
-              containerPort: 8081
-            {{- if .Values.queues.listener.enabled }}
-            - name: queues
-              containerPort: {{ .Values.queues.listener.port }}
-            {{- end }}
-          # Recovering a large backlog after a crash can take minutes.
-          startupProbe:
-            httpGet:
-              path: /actuator/health/liveness
-              port: management
-            periodSeconds: 5
-            failureThreshold: {{ div (add .Values.startupTimeoutSeconds 4) 5 }}
-          livenessProbe:
-            httpGet:
-              path: /actuator/health/liveness
-              port: management
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet:
-              path: /actuator/health/readiness
-              port: management
-            periodSeconds: 5
-            timeoutSeconds: 5
-          securityContext:
-            {{- toYaml .Values.containerSecurityContext | nindent 12 }}
-          resources:
-            {{- toYaml .Values.resources | nindent 12 }}
-          volumeMounts:
-            - name: data
-              mountPath: /data
-            # The whole directory: the kubelet does not update subPath mounts.
-            - name: config
-              mountPath: /config
-              readOnly: true
-            - name: tmp
-              mountPath: /tmp
-            {{- if .Values.secrets.asFiles }}
-            - name: secrets
-              mountPath: /secrets
-              readOnly: true
-            {{- end }}
-            {{- if include "mqtt-dq.listenerTls" . }}
-            - name: listener-tls
-              mountPath: /listener-tls
-              readOnly: true
-            {{- end }}
-            {{- with .Values.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
-        {{- with .Values.extraContainers }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      volumes:
-        - name: config
-          configMap:
-            name: {{ include "mqtt-dq.fullname" . }}
-        - name: tmp
-          emptyDir:
-            sizeLimit: 64Mi
-        {{- if .Values.secrets.asFiles }}
-        {{- include "mqtt-dq.secretsVolume" . | nindent 8 }}
-        {{- end }}
-        {{- with include "mqtt-dq.listenerTls" . }}
-        - name: listener-tls
-          secret:
-            secretName: {{ . }}
-        {{- end }}
-        {{- with .Values.extraVolumes }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with include "mqtt-dq.affinity" . }}
-      affinity:
-        {{- . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.topologySpreadConstraints }}
-      topologySpreadConstraints:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+    {{- include "mqtt-dq.podTemplate" . | nindent 4 }}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -163,3 +36,4 @@ spec:
         resources:
           requests:
             storage: {{ .Values.persistence.size }}
+{{- end }}

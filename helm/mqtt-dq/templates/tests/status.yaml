@@ -23,7 +23,12 @@ spec:
       image: {{ .Values.tests.image }}
       env:
         - name: REPLICAS
+          {{- if and (include "mqtt-dq.kafka" .) .Values.replicaCount }}
+          # The pods have no DNS names of their own. The status covers the others.
+          value: {{ include "mqtt-dq.fullname" . }}-headless
+          {{- else }}
           value: "{{ range until (int .Values.replicaCount) }}{{ include "mqtt-dq.fullname" $ }}-{{ . }}.{{ include "mqtt-dq.fullname" $ }}-headless {{ end }}"
+          {{- end }}
         - name: API
           value: http://{{ include "mqtt-dq.fullname" . }}:8080/api/v5/plugin_api/emqx_bridge_mqtt_dq
         - name: LOGIN_USERNAME
@@ -56,6 +61,9 @@ spec:
             status=$(wget -q -T 30 -O - --header "Authorization: Basic $login" "$API/status")
             echo "$status"
             case $status in *'"complete":true'*) ;; *) fail "The cluster is incomplete: see failed_nodes" ;; esac
+            {{- if include "mqtt-dq.kafka" . }}
+            case $status in *'"engine_problems"'*) fail "The Kafka engine has problems: see engine_problems" ;; esac
+            {{- end }}
           fi
           {{- range $bridge, $topic := .Values.tests.verify }}
           [ -n "${login:-}" ] || fail "tests.verify requires the login Secret"

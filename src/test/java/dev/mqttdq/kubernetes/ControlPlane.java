@@ -64,7 +64,7 @@ final class ControlPlane {
                 .until(() -> exchange("GET", "/readyz", "").statusCode() == 200);
         processes.add(launch("kube-controller-manager", """
                 --kubeconfig kubeconfig --leader-elect=false --secure-port=0 --root-ca-file api.crt
-                --controllers=statefulset,serviceaccount,root-ca-cert-publisher,garbagecollector,endpointslice,disruption,job"""));
+                --controllers=statefulset,deployment,replicaset,serviceaccount,root-ca-cert-publisher,garbagecollector,endpointslice,disruption,job"""));
         await("the controllers")
                 .until(() -> !get("/api/v1/namespaces/default/serviceaccounts/default")
                         .isMissingNode());

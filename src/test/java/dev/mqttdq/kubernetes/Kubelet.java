@@ -1,6 +1,7 @@
 package dev.mqttdq.kubernetes;
 
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -84,6 +85,11 @@ final class Kubelet {
         return pods.values().stream()
                 .filter(pod -> pod.namespace.equals(namespace) && pod.name.equals(name))
                 .findFirst();
+    }
+
+    /** The pods of Deployments, including terminating ones. */
+    List<PodProcess> deployed(String namespace) {
+        return pods.values().stream().filter(pod -> pod.namespace.equals(namespace) && pod.isDeployed()).toList();
     }
 
     /** Kills the pods of a finished test, and ignores its namespaces from now on. */

@@ -3,6 +3,7 @@ package dev.mqttdq.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.RequiresPrograms;
 import java.nio.file.Path;
@@ -262,6 +263,60 @@ class KubernetesIT {
             traffic.assertNothingLost();
             traffic.assertQueueComplete(site.pod(0), site.queue);
         }
+    }
+
+    @Test
+    void kafkaDeploymentTakesOverADiskBacklogAndSurvivesPodChanges(Kubelet kubelet) {
+        Site site = new Site(kubelet, "kafka");
+        try (Traffic traffic = new Traffic(); KafkaCluster kafka = new KafkaCluster(ControlPlane.HOST, 1)) {
+            site.values(OFFLINE, "");
+            site.install(CHART);
+            traffic.begin();
+            traffic.burst(300);
+            site.awaitQueueBacklog(0);
+            String engine = """
+                    engine:
+                      type: kafka
+                      kafka: {bootstrapServers: ["%s"], replicationFactor: 1}
+                      diskBacklog:\s""".formatted(kafka.servers());
+            assertUpgradeRefused(site, engine + "none", "data-mqtt-dq-0 may hold messages");
+            assertUpgradeRefused(site, engine + "migrate", "while the StatefulSet runs");
+
+            Shell.run(site.documented("Migrate to Kafka"));
+            assertThat(site.log("migrate")).containsPattern("Copied [1-9]\\d\\d+ messages");
+            assertThat(kafka.topics("kafka_mqtt-dq.")).isNotEmpty();
+            traffic.assertNothingLost();
+            assertUpgradeRefused(site, engine + "none\n  name: other", "engine.name cannot change");
+            assertUpgradeRefused(site, "", "engine.type cannot change");
+
+            Shell.run("helm uninstall mqtt-dq -n kafka");
+            site.values("", engine + "abandon");
+            Shell.run("helm install mqtt-dq helm/mqtt-dq -n kafka --values values.yaml --wait");
+            site.kubectl("scale deployment mqtt-dq --replicas=2");
+            List<PodProcess> pods = site.awaitDeployment(2);
+            site.edit(OFFLINE + "bridges.north.max_inflight = 7");
+            pods.forEach(pod -> await("the reload").until(() -> site.get(pod, "/config").at(MAX_INFLIGHT).asInt(0) == 7));
+            traffic.burst(300);
+            String owner = await("an owner").until(
+                    () -> site.get(pods.get(0), "/bridges").at("/bridges/0/owner").asString(""), name -> !name.isEmpty());
+            site.kubectl("delete pod " + owner + " --force --grace-period=0");
+            site.edit("");
+            traffic.assertNothingLost();
+
+            Shell.run(site.documented("Kafka engine"));
+            assertThat(site.awaitDeployment(2)).doesNotContainAnyElementsOf(pods);
+            Shell.run(site.helmTest());
+            site.kubectl("scale deployment mqtt-dq --replicas=1");
+            traffic.assertQueueComplete(site.awaitDeployment(1).get(0), site.queue);
+            traffic.assertNothingLost();
+            traffic.assertInOrder();
+            assertThat(traffic.usedSharedSubscriptions()).isFalse();
+        }
+    }
+
+    private static void assertUpgradeRefused(Site site, String values, String reason) {
+        site.values("", values);
+        assertThat(Shell.runFailing(site.documented(UPGRADE))).contains(reason);
     }
 
     @Test

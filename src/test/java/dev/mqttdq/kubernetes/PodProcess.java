@@ -18,6 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -125,9 +127,18 @@ final class PodProcess {
         if (!secret.isMissingNode()) {
             return volumes.keys("secrets", secret).get(secret.get("key").asString());
         }
+        if (variable.at("/valueFrom/fieldRef/fieldPath").asString("").equals("status.podIP")) {
+            return address;
+        }
         return variable.has("valueFrom")
                 ? volumes.field(variable.get("valueFrom"))
-                : variable.path("value").asString("");
+                : expand(variable.path("value").asString(""));
+    }
+
+    /** Replaces each {@code $(NAME)} of an earlier variable. */
+    private String expand(String text) {
+        return Pattern.compile("\\$\\((\\w+)\\)").matcher(text)
+                .replaceAll(name -> Matcher.quoteReplacement(variables.getOrDefault(name.group(1), name.group())));
     }
 
     private void start() {
@@ -226,6 +237,10 @@ final class PodProcess {
 
     synchronized Path volume(String volume) {
         return volumes.path(volume);
+    }
+
+    boolean isDeployed() {
+        return pod.at("/metadata/labels").has("pod-template-hash");
     }
 
     synchronized int starts() {

@@ -3,6 +3,7 @@ package dev.mqttdq.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.Releases;
 import java.io.BufferedReader;
@@ -47,7 +48,8 @@ final class Sandbox implements BeforeAllCallback, AfterAllCallback, InvocationIn
     public void beforeAll(ExtensionContext context) throws IOException, InterruptedException {
         Programs.assumeInstalled(
                 Programs.succeeds("unshare", "--net", "--mount", "true"), "unshare with root privileges");
-        // Building a release may need the network.
+        // Building a release and resolving Kafka may need the network.
+        KafkaCluster.classPath();
         Path release = Releases.source(Images.PREVIOUS);
         FileSystemUtils.deleteRecursively(Shell.LOGS);
         Files.createDirectories(Shell.LOGS);

@@ -77,6 +77,10 @@ final class Traffic implements AutoCloseable {
         }
     }
 
+    void assertInOrder() {
+        assertThat(subscriber.log().outOfOrder()).isEmpty();
+    }
+
     int received() {
         return subscriber.log().distinct();
     }

@@ -121,7 +121,8 @@ public final class KafkaCluster implements AutoCloseable {
         return shared;
     }
 
-    private static synchronized String classPath() {
+    /** Downloads Kafka on first use. */
+    public static synchronized String classPath() {
         Path pom = Path.of("src", "test", "kafka", "pom.xml");
         Path file = Path.of("target", "kafka.classpath").toAbsolutePath();
         if (file.toFile().lastModified() < pom.toFile().lastModified()) {

@@ -1,0 +1,3 @@
+{{- if include "mqtt-dq.migrates" . }}
+{{ include "mqtt-dq.hook" (list . "migrate") }}
+{{- end }}
