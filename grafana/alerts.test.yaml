@@ -557,3 +557,95 @@ tests:
               summary: Canary messages through bridge up do not arrive
               description: Run mqtt-dq verify with this bridge and topic to see the cause.
               runbook: docs/operations/alerts.md#mqttdqcanaryfailed
+
+  - name: lasting engine faults alert, and a takeover or rolling update does not
+    interval: 1m
+    input_series:
+      - series: mqtt_dq_engine_available{instance="cut"}
+        values: 0x30
+      - series: mqtt_dq_engine_unowned_slots{instance="cut"}
+        values: 3x30
+      - series: mqtt_dq_engine_available{instance="a"}
+        values: 1x30
+      - series: mqtt_dq_engine_unowned_slots{instance="a"}
+        values: 1x30
+      - series: mqtt_dq_engine_warnings{instance="a"}
+        values: 1x30
+      - series: mqtt_dq_engine_commit_seconds_sum{instance="a"}
+        values: 0+30x30
+      - series: mqtt_dq_engine_commit_seconds_count{instance="a"}
+        values: 0+60x30
+      - series: mqtt_dq_engine_available{instance="brief"}
+        values: 1x18 0 1x10
+      - series: mqtt_dq_engine_unowned_slots{instance="brief"}
+        values: 0x19 1 0x9
+      - series: mqtt_dq_engine_warnings{instance="brief"}
+        values: 0x10 1x12 0x6
+      - series: mqtt_dq_engine_commit_seconds_sum{instance="brief"}
+        values: 0+30x30
+      - series: mqtt_dq_engine_commit_seconds_count{instance="brief"}
+        values: 0+3000x30
+    alert_rule_test:
+      - eval_time: 19m
+        alertname: MqttDqEngineUnavailable
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: cut}
+            exp_annotations:
+              summary: Instance cut cannot use Kafka
+              description: Fix the cause in cluster.engine_problems of GET /status. If all instances are affected, source brokers must hold new messages.
+              runbook: docs/operations/alerts.md#mqttdqengineunavailable
+      - eval_time: 20m
+        alertname: MqttDqEngineSlotUnowned
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: Instance a sees slots without an owner
+              description: Their bridges and queues are stopped. Check cluster.engine_problems of GET /status, and look for restarting instances.
+              runbook: docs/operations/alerts.md#mqttdqengineslotunowned
+      - eval_time: 20m
+        alertname: MqttDqEngineSlowCommits
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: Kafka commits of a average over 250 ms
+              description: This limits intake. Check Kafka's disks, its replication and the network.
+              runbook: docs/operations/alerts.md#mqttdqengineslowcommits
+      - eval_time: 20m
+        alertname: MqttDqEngineWarnings
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: The Kafka engine of a has lasting warnings
+              description: Fix the topics or differing configurations listed in cluster.engine_problems of GET /status.
+              runbook: docs/operations/alerts.md#mqttdqenginewarnings
+
+  - name: counts that a new owner inherits are not new drops
+    interval: 1m
+    input_series:
+      - series: mqtt_dq_engine_available{instance="new"}
+        values: _x20 1x30
+      - series: mqtt_dq_bridge_drop_reason_total{bridge="b", reason="overflow", instance="old"}
+        values: 5x19 stale
+      - series: mqtt_dq_bridge_drop_reason_total{bridge="b", reason="overflow", instance="new"}
+        values: _x20 5x4 6x20
+      - series: mqtt_dq_bridge_drop_reason_total{bridge="b", reason="corrupt", instance="old"}
+        values: 5x19 stale
+      - series: mqtt_dq_bridge_drop_reason_total{bridge="b", reason="corrupt", instance="new"}
+        values: _x20 5x4 6x20
+      - series: mqtt_dq_queue_dropped_total{queue="q", instance="old"}
+        values: 5x19 stale
+      - series: mqtt_dq_queue_dropped_total{queue="q", instance="new"}
+        values: _x20 5x4 6x20
+      - series: mqtt_dq_queue_dropped_total{queue="dropped-at-takeover", instance="old"}
+        values: 5x19 stale
+      - series: mqtt_dq_queue_dropped_total{queue="dropped-at-takeover", instance="new"}
+        values: _x20 6x20
+    promql_expr_test:
+      - expr: count by (queue) (ALERTS{alertname=~".*(Dropped|Overflow)"})
+        eval_time: 22m
+        exp_samples:
+          - {labels: '{queue="dropped-at-takeover"}', value: 1}
+      - expr: count(ALERTS{alertname=~".*(Dropped|Overflow)"})
+        eval_time: 27m
+        exp_samples:
+          - {labels: '{}', value: 4}

@@ -99,9 +99,13 @@ groups:
           runbook: docs/operations/alerts.md#mqttdqdiskalmostfull
 
       - alert: MqttDqOverflow
+        # With Kafka, a new owner continues the counters. The last clause of each drop alert ignores such inherited counts.
         expr: |
           increase(mqtt_dq_bridge_drop_reason_total{reason="overflow"}[10m]) > 0
-          or (mqtt_dq_bridge_drop_reason_total{reason="overflow"} > 0 unless mqtt_dq_bridge_drop_reason_total offset 10m)
+          or (mqtt_dq_bridge_drop_reason_total{reason="overflow"} > 0 unless mqtt_dq_bridge_drop_reason_total offset 10m
+            unless (mqtt_dq_bridge_drop_reason_total <= on (job, namespace, bridge, reason) group_left
+              max by (job, namespace, bridge, reason) (max_over_time(mqtt_dq_bridge_drop_reason_total[1h] offset 10m))
+              and on (job, instance) mqtt_dq_engine_available))
         labels:
           severity: critical
         annotations:
@@ -113,7 +117,10 @@ groups:
         # The second term covers drops before the first scrape, such as corruption found at startup.
         expr: |
           sum by (instance, bridge, reason) (increase(mqtt_dq_bridge_drop_reason_total{reason!~"overflow|purged|deleted|replaced|too_old|offline|topic_interval"}[10m])) > 0
-          or sum by (instance, bridge, reason) (mqtt_dq_bridge_drop_reason_total{reason!~"overflow|purged|deleted|replaced|too_old|offline|topic_interval"} unless mqtt_dq_bridge_drop_reason_total offset 10m) > 0
+          or sum by (instance, bridge, reason) (mqtt_dq_bridge_drop_reason_total{reason!~"overflow|purged|deleted|replaced|too_old|offline|topic_interval"} unless mqtt_dq_bridge_drop_reason_total offset 10m
+            unless (mqtt_dq_bridge_drop_reason_total <= on (job, namespace, bridge, reason) group_left
+              max by (job, namespace, bridge, reason) (max_over_time(mqtt_dq_bridge_drop_reason_total[1h] offset 10m))
+              and on (job, instance) mqtt_dq_engine_available)) > 0
         labels:
           severity: warning
         annotations:
@@ -256,7 +263,10 @@ groups:
       - alert: MqttDqQueueDropped
         expr: |
           increase(mqtt_dq_queue_dropped_total[10m]) > 0
-          or (mqtt_dq_queue_dropped_total > 0 unless mqtt_dq_queue_dropped_total offset 10m)
+          or (mqtt_dq_queue_dropped_total > 0 unless mqtt_dq_queue_dropped_total offset 10m
+            unless (mqtt_dq_queue_dropped_total <= on (job, namespace, queue) group_left
+              max by (job, namespace, queue) (max_over_time(mqtt_dq_queue_dropped_total[1h] offset 10m))
+              and on (job, instance) mqtt_dq_engine_available))
         labels:
           severity: warning
         annotations:
@@ -292,3 +302,43 @@ groups:
           summary: The queue listener of {{ $labels.instance }} has reached its connection limit
           description: Find the source of the connections, or add an instance.
           runbook: docs/operations/alerts.md#mqttdqlistenerfull
+
+      - alert: MqttDqEngineUnavailable
+        expr: mqtt_dq_engine_available == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Instance {{ $labels.instance }} cannot use Kafka
+          description: Fix the cause in cluster.engine_problems of GET /status. If all instances are affected, source brokers must hold new messages.
+          runbook: docs/operations/alerts.md#mqttdqengineunavailable
+
+      - alert: MqttDqEngineSlotUnowned
+        expr: mqtt_dq_engine_unowned_slots > 0 and mqtt_dq_engine_available == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Instance {{ $labels.instance }} sees slots without an owner
+          description: Their bridges and queues are stopped. Check cluster.engine_problems of GET /status, and look for restarting instances.
+          runbook: docs/operations/alerts.md#mqttdqengineslotunowned
+
+      - alert: MqttDqEngineSlowCommits
+        expr: rate(mqtt_dq_engine_commit_seconds_sum[5m]) / rate(mqtt_dq_engine_commit_seconds_count[5m]) > 0.25
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Kafka commits of {{ $labels.instance }} average over 250 ms
+          description: This limits intake. Check Kafka's disks, its replication and the network.
+          runbook: docs/operations/alerts.md#mqttdqengineslowcommits
+
+      - alert: MqttDqEngineWarnings
+        expr: mqtt_dq_engine_warnings > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The Kafka engine of {{ $labels.instance }} has lasting warnings
+          description: Fix the topics or differing configurations listed in cluster.engine_problems of GET /status.
+          runbook: docs/operations/alerts.md#mqttdqenginewarnings

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.api.metrics.Series;
+import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Programs;
+import dev.mqttdq.testkit.ServiceProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,6 +30,7 @@ class MonitoringFilesIT {
     private static final Pattern SCRAPED = Pattern.compile("(?m)^([a-z_]+)(?:\\{(.*)})? (\\S+)$");
 
     private static String scrape = "";
+    private static String kafkaScrape = "";
 
     @BeforeAll
     static void scrapeService(@TempDir Path data) throws Exception {
@@ -56,6 +59,27 @@ class MonitoringFilesIT {
                                         "emqx_bridge_mqtt_dq_bridge_status{bridge=\"no-directory\",status=\"error\"} 1");
                     });
         }
+    }
+
+    /** The engine reports its metrics without reaching Kafka. */
+    @BeforeAll
+    static void scrapeKafkaInstance(@TempDir Path data) {
+        try (ServiceProcess service = ServiceProcess.builder("monitoring-kafka", data)
+                .property("mqtt-dq.engine.type", "kafka")
+                .property("mqtt-dq.engine.address", "127.0.0.1:" + Ports.free())
+                .property("mqtt-dq.engine.kafka.bootstrap_servers", "127.0.0.1:" + Ports.free())
+                .start()) {
+            kafkaScrape = await().atMost(Duration.ofMinutes(2))
+                    .ignoreExceptions()
+                    .until(
+                            () -> service.management("/actuator/prometheus").body(),
+                            text -> text.contains("mqtt_dq_config_rejected"));
+        }
+    }
+
+    @Test
+    void kafkaInstanceReportsAnOutageAndNoLocalVolume() {
+        assertThat(kafkaScrape).contains("\nmqtt_dq_engine_available 0").doesNotContain("mqtt_dq_volume_free_bytes");
     }
 
     @ParameterizedTest
@@ -100,7 +124,10 @@ class MonitoringFilesIT {
     }
 
     private static Set<String> scrapedMetrics() {
-        return SCRAPED.matcher(scrape).results().map(line -> line.group(1)).collect(Collectors.toSet());
+        return SCRAPED.matcher(scrape + kafkaScrape)
+                .results()
+                .map(line -> line.group(1))
+                .collect(Collectors.toSet());
     }
 
     private static Set<String> scrapedLabels() {

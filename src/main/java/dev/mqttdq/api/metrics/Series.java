@@ -257,6 +257,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
 
     /** Bridges may lie elsewhere; what is 0 is not known. */
     private static double freeBytes(Now now) {
+        if (now.configuration().configuration().engine().isShared()) {
+            // The local volume holds no messages.
+            return Double.NaN;
+        }
         long own = now.configuration().configuration().dataDir().toFile().getUsableSpace();
         return LongStream.concat(LongStream.of(own), now.bridges().stream().mapToLong(BridgeSnapshot::freeBytes))
                 .filter(free -> free > 0)
