@@ -24,6 +24,10 @@ public final class Demo {
     private Demo() {}
 
     public static void main(String[] args) {
+        if (Stream.of(args).anyMatch("kafka"::equals)) {
+            KafkaDemo.run();
+            return;
+        }
         int restPort = preferred(8080);
         EmbeddedBroker local = EmbeddedBroker.started(preferred(1883));
         RemoteSite remote = new RemoteSite(preferred(1884), DIRECTORY.resolve("remote-down"));
