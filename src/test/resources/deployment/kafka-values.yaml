@@ -1,5 +1,5 @@
 replicaCount: 3
-secrets: {generateLogin: true}
+secrets: {login: mqtt-dq-login}
 queues: {listener: {enabled: true}}
 engine:
   type: kafka

@@ -89,7 +89,9 @@ final class Kubelet {
 
     /** The pods of Deployments, including terminating ones. */
     List<PodProcess> deployed(String namespace) {
-        return pods.values().stream().filter(pod -> pod.namespace.equals(namespace) && pod.isDeployed()).toList();
+        return pods.values().stream()
+                .filter(pod -> pod.namespace.equals(namespace) && pod.isDeployed())
+                .toList();
     }
 
     /** Kills the pods of a finished test, and ignores its namespaces from now on. */

@@ -268,7 +268,8 @@ class KubernetesIT {
     @Test
     void kafkaDeploymentTakesOverADiskBacklogAndSurvivesPodChanges(Kubelet kubelet) {
         Site site = new Site(kubelet, "kafka");
-        try (Traffic traffic = new Traffic(); KafkaCluster kafka = new KafkaCluster(ControlPlane.HOST, 1)) {
+        try (Traffic traffic = new Traffic();
+                KafkaCluster kafka = new KafkaCluster(ControlPlane.HOST, 1)) {
             site.values(OFFLINE, "");
             site.install(CHART);
             traffic.begin();
@@ -295,10 +296,15 @@ class KubernetesIT {
             site.kubectl("scale deployment mqtt-dq --replicas=2");
             List<PodProcess> pods = site.awaitDeployment(2);
             site.edit(OFFLINE + "bridges.north.max_inflight = 7");
-            pods.forEach(pod -> await("the reload").until(() -> site.get(pod, "/config").at(MAX_INFLIGHT).asInt(0) == 7));
+            pods.forEach(pod -> await("the reload")
+                    .until(() -> site.get(pod, "/config").at(MAX_INFLIGHT).asInt(0) == 7));
             traffic.burst(300);
-            String owner = await("an owner").until(
-                    () -> site.get(pods.get(0), "/bridges").at("/bridges/0/owner").asString(""), name -> !name.isEmpty());
+            String owner = await("an owner")
+                    .until(
+                            () -> site.get(pods.get(0), "/bridges")
+                                    .at("/bridges/0/owner")
+                                    .asString(""),
+                            name -> !name.isEmpty());
             site.kubectl("delete pod " + owner + " --force --grace-period=0");
             site.edit("");
             traffic.assertNothingLost();

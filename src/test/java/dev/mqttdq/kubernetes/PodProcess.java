@@ -137,7 +137,8 @@ final class PodProcess {
 
     /** Replaces each {@code $(NAME)} of an earlier variable. */
     private String expand(String text) {
-        return Pattern.compile("\\$\\((\\w+)\\)").matcher(text)
+        return Pattern.compile("\\$\\((\\w+)\\)")
+                .matcher(text)
                 .replaceAll(name -> Matcher.quoteReplacement(variables.getOrDefault(name.group(1), name.group())));
     }
 

@@ -142,18 +142,24 @@ final class Site {
 
     /** Waits until the Deployment has this many pods, and each sees the others and healthy bridges. */
     List<PodProcess> awaitDeployment(int replicas) {
-        await().untilAsserted(() -> assertThat(kubelet.deployed(namespace)).hasSize(replicas).allSatisfy(pod -> {
-            JsonNode status = get(pod, "/status");
-            assertThat(status.path("status").asString("")).as("%s", status).isEqualTo("ok");
-            assertThat(status.at("/cluster/responded_nodes")).hasSize(replicas);
-            assertThat(pod.get(8081, "/actuator/prometheus", "").orElse("")).containsPattern("mqtt_dq_engine_owned_slots [1-9]");
-        }));
+        await().untilAsserted(() -> assertThat(kubelet.deployed(namespace))
+                .hasSize(replicas)
+                .allSatisfy(pod -> {
+                    JsonNode status = get(pod, "/status");
+                    assertThat(status.path("status").asString(""))
+                            .as("%s", status)
+                            .isEqualTo("ok");
+                    assertThat(status.at("/cluster/responded_nodes")).hasSize(replicas);
+                    assertThat(pod.get(8081, "/actuator/prometheus", "").orElse(""))
+                            .containsPattern("mqtt_dq_engine_owned_slots [1-9]");
+                }));
         return kubelet.deployed(namespace);
     }
 
     /** An empty object if the pod does not respond. */
     JsonNode get(PodProcess pod, String resource) {
-        return JsonMapper.shared().readTree(pod.get(8080, API + resource, credentials).orElse("{}"));
+        return JsonMapper.shared()
+                .readTree(pod.get(8080, API + resource, credentials).orElse("{}"));
     }
 
     JsonNode get(int ordinal, String resource) {

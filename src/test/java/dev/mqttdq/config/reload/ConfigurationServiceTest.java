@@ -66,6 +66,25 @@ class ConfigurationServiceTest {
     }
 
     @Test
+    void engineSettingsWaitForARestart() {
+        ConfigurationSources sources = ConfigurationSources.hocon("")
+                .property("mqtt-dq.config-file", file(bridge("")).toString())
+                .property("mqtt-dq.engine.type", "kafka")
+                .property("mqtt-dq.engine.kafka.bootstrap_servers", "kafka:9092")
+                .property("mqtt-dq.engine.name", "first")
+                .property("mqtt-dq.cluster.secret", "shared");
+        ConfigurationService service = start(sources.loader(), Duration.ofDays(1));
+
+        sources.property("mqtt-dq.engine.name", "second");
+        assertThat(reload(service, bridge("remote_qos = 1")).outcome()).isEqualTo(Reload.Outcome.APPLIED);
+        assertThat(service.current().engine().deployment()).isEqualTo("first");
+
+        sources.property("mqtt-dq.engine.type", "disk");
+        assertThat(service.reload().join().problems().toString()).contains("engine.type: cannot change");
+        assertThat(service.current().engine().isShared()).isTrue();
+    }
+
+    @Test
     void tellsListenersOfNewConfigurationOnly() {
         ConfigurationService service = start(file(bridge("")));
         List<ConfigurationDiff> diffs = new CopyOnWriteArrayList<>();
@@ -304,6 +323,10 @@ class ConfigurationServiceTest {
                         .property("mqtt-dq.config-file", file.toString())
                         .environment(),
                 variables);
+        return start(loader, looksEvery);
+    }
+
+    private ConfigurationService start(ConfigurationLoader loader, Duration looksEvery) {
         ScheduledExecutorService thread = new ScheduledThreadPoolExecutor(1) {
             @Override
             public ScheduledFuture<?> scheduleWithFixedDelay(Runnable look, long first, long delay, TimeUnit unit) {
