@@ -123,7 +123,9 @@ class ApiDocumentsTest {
                         }
                         describe(property, field);
                         describe(type, property.getMember().getName(), field);
-                        if (isNullable(property) && nullsAreLeftOut) {
+                        JsonInclude own = property.getAnnotation(JsonInclude.class);
+                        if (isNullable(property)
+                                && (nullsAreLeftOut || (own != null && own.value() == Include.NON_NULL))) {
                             return;
                         }
                         required.add(property.getName());
