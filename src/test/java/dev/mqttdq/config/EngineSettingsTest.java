@@ -69,6 +69,7 @@ class EngineSettingsTest {
 
     @ParameterizedTest
     @CsvSource({
+        "engine.address, host",
         "engine.kafka.bootstrap_servers, ''",
         "cluster.secret, ''",
         "cluster.enabled, true",

@@ -131,7 +131,8 @@ public record SettingType(
 
     /** What takes the place of a value that was refused until everything has been looked at. */
     Object standIn() {
-        List<String> simplest = choices.isEmpty() ? List.of("", "1", "true", Secret.MASK, "1/", "http://1:1") : choices;
+        List<String> simplest =
+                choices.isEmpty() ? List.of("", "1", "true", Secret.MASK, "1/", "http://1:1", "a:1") : choices;
         for (String simple : simplest) {
             try {
                 return parser.apply(simple);
