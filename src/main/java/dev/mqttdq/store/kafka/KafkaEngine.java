@@ -203,6 +203,11 @@ public final class KafkaEngine implements Engine, AutoCloseable {
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>(maintenance.problems());
         Optional.ofNullable(maintaining.problem()).ifPresent(warnings::add);
+        // The overall status covers bridges only, so it would not show a slot that holds just queues.
+        if (problem() == null && ownership.owners().contains(Optional.empty())) {
+            warnings.add(
+                    "a slot has no owner, so its bridges and queues are stopped; if this lasts, check that no other client uses the consumer group");
+        }
         List<String> differing = ownership.differing();
         if (!differing.isEmpty()) {
             warnings.add("the configuration differs on " + differing

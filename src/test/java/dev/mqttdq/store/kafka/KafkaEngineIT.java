@@ -200,4 +200,25 @@ class KafkaEngineIT {
             await().until(() -> engine.topics.offset(partition, OffsetSpec.earliest()) > 30);
         }
     }
+
+    @Test
+    void aSlotWithoutAnOwnerIsReported() {
+        engine.units
+                .update(
+                        Lease.PERMANENT,
+                        table -> table.units().put("queue/other", new UnitTable.Unit("other", 1, 0, List.of(), null)))
+                .join();
+        owned(engine, engine.queueLog("other"));
+        assertThat(engine.warnings()).isEmpty();
+        try (var stranger =
+                new KafkaClients(KafkaTestEngines.settings(deployment), new DefaultSslBundleRegistry()).groupMember()) {
+            stranger.subscribe(List.of(engine.topics.slots));
+            await().pollInSameThread().until(() -> {
+                stranger.poll(Duration.ofMillis(100));
+                return !stranger.assignment().isEmpty();
+            });
+            assertThat(engine.warnings()).anyMatch(warning -> warning.contains("a slot has no owner"));
+        }
+        await().until(() -> engine.warnings().isEmpty());
+    }
 }
