@@ -158,7 +158,7 @@ final class KafkaLog implements PartitionLog {
                 bytesSinceCheckpoint += entry.storedBytes();
                 entriesSinceCheckpoint++;
                 write.applied().complete(null);
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | OutOfMemoryError e) {
                 failure = KafkaErrors.of("cannot write to " + entries, e);
                 write.applied().completeExceptionally(failure);
             }
