@@ -324,6 +324,9 @@ final class LogPartitionQueue implements PartitionQueue {
             }
             if (open.log().isReclaimDue()) {
                 compacting.attempt(() -> withHeap(() -> open.log().reclaim(open.content()::read)));
+            } else {
+                // Settlements can make a failed step unnecessary, so that no retry would clear its failure.
+                compacting.reset();
             }
         }
         publish();
