@@ -172,8 +172,8 @@ final class Bridge implements Running {
         ingress.reconfigure(next.enqueueTimeout(), next.queue().storeQos0() ? () -> true : connectors::isConnected);
     }
 
-    /** Stops sending, or goes on; messages collect on disk meanwhile. */
-    void pause(boolean paused) {
+    @Override
+    public void pause(boolean paused) {
         if (this.paused != paused) {
             this.paused = paused;
             connectors.pause(paused);

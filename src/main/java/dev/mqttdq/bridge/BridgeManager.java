@@ -123,12 +123,6 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     }
 
     @Override
-    protected boolean refresh() {
-        all().values().forEach(ManagedBridge::applyPause);
-        return true;
-    }
-
-    @Override
     protected void stopDraining() {
         drains.stop();
     }

@@ -102,20 +102,6 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         log.warn("{}: removed from the configuration; its queue stays in {} as an orphan", this, directory);
     }
 
-    /** Sends no more, or again; also after a rebuild. */
-    void pause(boolean pause) {
-        state.pause(pause);
-        applyPause();
-    }
-
-    /** The flag may have been set at another instance. */
-    void applyPause() {
-        Bridge running = running();
-        if (running != null) {
-            running.pause(state.isPaused());
-        }
-    }
-
     @Override
     protected UnitState state() {
         return state;

@@ -125,7 +125,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     protected abstract String sharedSettings(Configuration configuration);
 
     /** Applies what other instances have stored; false if that is unreadable, so that nothing may be removed. */
-    protected abstract boolean refresh();
+    protected boolean refresh() {
+        return true;
+    }
 
     protected final boolean isAgreed() {
         return ownership.isAgreed(kind.label());
@@ -308,6 +310,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         Set<String> knownSessions = sessions.allClientIds();
         boolean current = !ownership.isShared() || refresh();
         handovers.update(all.values());
+        all.values().forEach(Managed::applyPause);
         String reason = standby;
         if (reason != null) {
             all.values().forEach(one -> one.failed(reason));

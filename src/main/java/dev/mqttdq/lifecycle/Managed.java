@@ -126,6 +126,20 @@ public abstract class Managed<S, R extends Running> {
 
     protected abstract UnitState state();
 
+    /** Pauses or resumes delivery, also across rebuilds. */
+    public final void pause(boolean paused) {
+        state().pause(paused);
+        applyPause();
+    }
+
+    /** A shared flag also changes through other instances, and through a write that timed out but was committed. */
+    final void applyPause() {
+        R present = running;
+        if (present != null) {
+            present.pause(state().isPaused());
+        }
+    }
+
     /** Takes over the counters of its latest owner, while it is stopped. */
     protected void restoreCounters() {
         state().restoreCounters();

@@ -15,6 +15,9 @@ public interface Running extends KeptMessages {
     /** Ends it; what is stored stays on disk. Blocks for some seconds at most. */
     void stop() throws InterruptedException;
 
+    /** Pauses or resumes delivery; does nothing if that is its state already. */
+    void pause(boolean paused);
+
     IngressState session();
 
     /** Messages on disk without an end. */

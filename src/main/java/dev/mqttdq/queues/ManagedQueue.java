@@ -72,12 +72,6 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         whereItRuns(MessageQueue::renewSession);
     }
 
-    /** Pauses or resumes delivery. */
-    void pause(boolean now) {
-        state.pause(now);
-        whereItRuns(queue -> queue.pause(now));
-    }
-
     boolean isPaused() {
         return state.isPaused();
     }

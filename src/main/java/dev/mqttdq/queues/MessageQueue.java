@@ -78,6 +78,7 @@ final class MessageQueue implements Running {
     private volatile Ingress ingress;
     private volatile @Nullable CompletableFuture<PartitionQueue> deadLetterStore;
     private boolean leaving;
+    private boolean paused;
 
     /** The session at the local broker. It is the queue's own, so that a queue whose disk is full holds back no other. */
     private record Ingress(IngressAdapter adapter, IntegrationFlowRegistration flow) {}
@@ -184,8 +185,12 @@ final class MessageQueue implements Running {
         return managed.definition().settings().topicFilter();
     }
 
-    /** Hands nothing out, or does so again; messages go on coming in. */
-    void pause(boolean paused) {
+    @Override
+    public void pause(boolean paused) {
+        if (this.paused == paused) {
+            return;
+        }
+        this.paused = paused;
         tell(present -> {
             if (paused) {
                 present.pause(() -> {});
