@@ -25,9 +25,11 @@ final class Handovers<M extends Managed<?, ?>> {
     }
 
     void update(Collection<M> units) {
-        units.stream()
-                .filter(Managed::isWanted)
-                .forEach(unit -> ownership.place(unit.directory(), unit.needsPinning()));
+        if (ownership.isShared()) {
+            units.stream()
+                    .filter(Managed::isWanted)
+                    .forEach(unit -> ownership.place(unit.directory(), unit.needsPinning()));
+        }
         List<M> changed = units.stream()
                 .filter(unit -> !unit.holds(ownership.lease(unit.directory())) || isMisplaced(unit))
                 .toList();

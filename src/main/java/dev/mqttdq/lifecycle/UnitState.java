@@ -4,7 +4,10 @@ import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.QueueCounters;
+import dev.mqttdq.store.StorageException;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
@@ -14,6 +17,7 @@ import tools.jackson.databind.node.ObjectNode;
  * until the process ends. Thread-safe.
  */
 public final class UnitState {
+    private static final Logger log = LoggerFactory.getLogger(UnitState.class);
     private static final String PUBLISHED = "published";
 
     private final Catalog catalog;
@@ -52,8 +56,17 @@ public final class UnitState {
             Stream.of(DropReason.values())
                     .filter(reason -> counters.drop(reason) > 0)
                     .forEach(reason -> counts.put(reason.label(), counters.drop(reason)));
-            catalog.write(countersKey, JsonMapper.shared().writeValueAsBytes(counts), Catalog.Durability.BEST_EFFORT);
-            savedSettlements = settlements;
+            try {
+                catalog.write(
+                        countersKey, JsonMapper.shared().writeValueAsBytes(counts), Catalog.Durability.BEST_EFFORT);
+                savedSettlements = settlements;
+            } catch (StorageException e) {
+                // Counters must not prevent a handover.
+                log.warn(
+                        "Cannot save {}: {}; the counters may be too low after a takeover",
+                        countersKey,
+                        e.getMessage());
+            }
         }
     }
 
