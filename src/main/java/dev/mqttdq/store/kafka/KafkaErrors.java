@@ -30,11 +30,12 @@ final class KafkaErrors {
 
     /** @param action what failed, such as "cannot read topic t" */
     static StorageException of(String action, Throwable failure) {
-        log.debug("Kafka: {}", action, failure);
+
         Throwable cause = failure;
         while (cause.getCause() != null && !(cause instanceof ApiException) && !(cause instanceof StorageException)) {
             cause = cause.getCause();
         }
+        log.atDebug().setCause(quotesCredentials(cause) ? null : failure).log("Kafka: {}", action);
         return cause instanceof StorageException known
                 ? known
                 : new StorageException(StorageException.Kind.IO, action + ": " + explain(cause));
@@ -74,11 +75,15 @@ final class KafkaErrors {
         if (isFenced(cause)) {
             return "fenced by Kafka, because another instance took over or the transaction timed out";
         }
-        String message = String.valueOf(cause.getMessage());
-        // The JAAS parser quotes its input, which holds the password.
-        return message.contains("JAAS") || message.contains("control flag")
+        return quotesCredentials(cause)
                 ? "engine.kafka.properties.sasl.jaas.config is missing or invalid"
-                : cause.getClass().getSimpleName() + ": " + message;
+                : cause.getClass().getSimpleName() + ": " + cause.getMessage();
+    }
+
+    /** The JAAS parser quotes its input, which holds the password. */
+    private static boolean quotesCredentials(Throwable cause) {
+        String message = String.valueOf(cause.getMessage());
+        return message.contains("JAAS") || message.contains("control flag");
     }
 
     static boolean isFenced(Throwable failure) {
