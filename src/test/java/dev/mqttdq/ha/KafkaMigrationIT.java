@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.ha.Site.Instance;
+import dev.mqttdq.manual.ManualPage;
 import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Publisher;
@@ -16,12 +17,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Migrates the directory of the previous release with the manual's command, and interrupts it once. */
+/** Migrates the directory of each release with the manual's command. */
 @Tag("system")
 class KafkaMigrationIT {
     private static final String CONFIG = Site.bridge("a", "a/#", "pool_size = 1");
@@ -30,10 +30,7 @@ class KafkaMigrationIT {
     Path directory;
 
     private static String documented(String language, String containing) throws IOException {
-        return Pattern.compile("(?s)```" + language + "\n(.*?)```")
-                .matcher(Files.readString(Path.of("docs/operations/kafka.md")))
-                .results()
-                .map(block -> block.group(1))
+        return ManualPage.read(Path.of("docs/operations/kafka.md")).blocks(language).stream()
                 .filter(block -> block.contains(containing))
                 .findFirst()
                 .orElseThrow();
@@ -43,10 +40,7 @@ class KafkaMigrationIT {
     void anInterruptedMigrationResumesWithoutLossOrDuplicates() throws Exception {
         KafkaCluster kafka = KafkaCluster.shared();
         String migrate = documented("sh", "migrate").strip();
-        Files.writeString(
-                directory.resolve("application.properties"),
-                documented("properties", "engine.type").replaceFirst("kafka-0.*", kafka.servers())
-                        + "mqtt-dq.engine.name=migrated\nmqtt-dq.engine.kafka.replication_factor=1\n");
+        writeProperties(kafka, "migrated");
         try (Site site = new Site(kafka, "migrated", directory, 1, CONFIG + "bridges.a.buffer_pool_size = 2");
                 UserShell shell = new UserShell(directory, Map.of());
                 Publisher publisher = Publisher.to(site.local).payloadBytes(40_000)) {
@@ -111,6 +105,48 @@ class KafkaMigrationIT {
             instance.process().terminate();
             assertThat(shell.run("! " + migrate)).contains("already holds other data");
             assertReturnToDisk(site, disk);
+        }
+    }
+
+    private void writeProperties(KafkaCluster kafka, String deployment) throws IOException {
+        Files.writeString(
+                directory.resolve("application.properties"),
+                documented("properties", "engine.type").replaceFirst("kafka-0.*", kafka.servers())
+                        + "mqtt-dq.engine.name=" + deployment + "\nmqtt-dq.engine.kafka.replication_factor=1\n");
+    }
+
+    @Test
+    void backlogAndSessionsOfTheFirstReleaseContinue() throws Exception {
+        KafkaCluster kafka = KafkaCluster.shared();
+        writeProperties(kafka, "first");
+        try (Site site = new Site(kafka, "first", directory, 1, CONFIG);
+                UserShell shell = new UserShell(directory, Map.of());
+                Publisher publisher = Publisher.to(site.local)) {
+            configureDisk(site, 1);
+            site.remote.stop();
+            try (ServiceProcess old = ServiceProcess.builder("first-disk", directory.resolve("data"))
+                    .release("9966f4f")
+                    .property(
+                            "mqtt-dq.config-file",
+                            directory.resolve("bridges.conf").toString())
+                    .start()
+                    .awaitReady()) {
+                old.queues().createRegular("jobs", "jobs", "");
+                publisher.publishEach(20, 1, "a/1", "jobs");
+                old.status().await("a", stats -> stats.enqueue() == 20);
+                old.queues().await("jobs", counts -> counts.messages() == 20);
+                old.terminate();
+            }
+            publisher.publishEach(10, 1, "a/1", "jobs");
+            assertThat(shell.run(documented("sh", "migrate"))).contains("Copied 40 messages");
+            site.remote.start();
+            try (Subscriber subscriber = Subscriber.to(site.remote, "a/#")) {
+                site.startAll();
+                assertThat(subscriber.awaitDistinct(30).outOfOrder()).isEmpty();
+                eventually(() -> assertThat(
+                                site.any().queue("jobs").at("/stats/messages").asInt())
+                        .isEqualTo(30));
+            }
         }
     }
 

@@ -16,7 +16,7 @@ public record ManualPage(Path file, String text) {
     private static final Pattern LINK = Pattern.compile("]\\((?!\\w+:)([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
 
-    static ManualPage read(Path file) {
+    public static ManualPage read(Path file) {
         try {
             return new ManualPage(file.normalize(), Files.readString(file));
         } catch (IOException e) {
