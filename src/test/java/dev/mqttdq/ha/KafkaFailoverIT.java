@@ -2,6 +2,7 @@ package dev.mqttdq.ha;
 
 import static dev.mqttdq.ha.Site.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.ha.Site.Instance;
 import dev.mqttdq.testkit.KafkaCluster;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
+import tools.jackson.databind.JsonNode;
 
 /** Three Kafka nodes and three instances under steady traffic. After every fault, nothing is lost and first arrivals are in order. */
 @Tag("system")
@@ -266,6 +268,13 @@ class KafkaFailoverIT {
     @Test
     void allOfKafkaIsDownForAMinute() {
         kafka.killAll();
+        // Leases expire at different moments, and no queue may be missing from a list meanwhile.
+        await().atMost(Site.PATIENCE).until(() -> {
+            List<List<JsonNode>> lists =
+                    site.running().stream().map(Instance::queues).toList();
+            assertThat(lists).allSatisfy(queues -> assertThat(queues).hasSize(3));
+            return lists.stream().flatMap(List::stream).noneMatch(queue -> queue.has("node"));
+        });
         eventually(() -> assertThat(site.any().bridges()).hasSize(3).allSatisfy(bridge -> {
             assertThat(bridge.path("status").asString()).isEqualTo("error");
             assertThat(bridge.path("status_reason").asString()).contains("Kafka is unreachable");

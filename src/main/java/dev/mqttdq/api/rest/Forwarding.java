@@ -25,10 +25,14 @@ final class Forwarding {
     }
 
     static byte[] body(HttpServletRequest request) throws IOException {
-        byte[] body = request.getInputStream().readNBytes(MAX_BODY_BYTES + 1);
-        if (body.length > MAX_BODY_BYTES) {
+        return body(request, MAX_BODY_BYTES);
+    }
+
+    static byte[] body(HttpServletRequest request, int maxBytes) throws IOException {
+        byte[] body = request.getInputStream().readNBytes(maxBytes + 1);
+        if (body.length > maxBytes) {
             throw new ResponseStatusException(
-                    HttpStatus.CONTENT_TOO_LARGE, "The request body exceeds " + MAX_BODY_BYTES + " bytes");
+                    HttpStatus.CONTENT_TOO_LARGE, "The request body exceeds " + maxBytes + " bytes");
         }
         return body;
     }

@@ -155,7 +155,7 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
             return queues.find(queue).isPresent();
         }
         try {
-            read(queue, "/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), request);
+            describe(queue, request);
             return true;
         } catch (ResponseStatusException e) {
             if (e.getStatusCode().isSameCodeAs(HttpStatus.NOT_FOUND)) {
@@ -170,9 +170,9 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
         return Forwarding.json(ask(queue, Forwarding.get(PluginApi.ROOT + path, request)));
     }
 
-    /** Those that this instance owns. With shared storage, the instance that the user asked adds those without an owner. */
-    List<QueueView> own(HttpServletRequest request) {
-        if (instances.shareStorage() && !Forwarding.isForwarded(request)) {
+    /** Those that this instance owns. With shared storage, also those without an owner, because peers learn of a lost lease later. */
+    List<QueueView> own() {
+        if (instances.shareStorage()) {
             return queues.queues();
         }
         return queues.queues().stream()
@@ -203,8 +203,12 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
     /** The owner's description of a queue that was just created here; empty if it has no other owner. */
     Optional<JsonNode> describeElsewhere(String queue, HttpServletRequest request) {
         return instances.shareStorage() && instances.ownerOf(queue) == Owner.ANOTHER
-                ? Optional.of(read(queue, "/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), request))
+                ? Optional.of(describe(queue, request))
                 : Optional.empty();
+    }
+
+    private JsonNode describe(String queue, HttpServletRequest request) {
+        return read(queue, "/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), request);
     }
 
     boolean hasOwner(String queue) {
@@ -264,9 +268,9 @@ class QueueRouting implements HandlerInterceptor, WebMvcConfigurer {
                 failed.add(new FailedNode(other.getKey(), reason(e)));
             }
         }
-        // During a takeover a queue may be listed twice; the peer's entry is that of the owner.
+        // During a takeover several instances list a queue; only its owner names a node.
         Map<String, JsonNode> byName = new TreeMap<>();
-        queues.forEach(queue -> byName.put(name(queue), queue));
+        queues.forEach(queue -> byName.merge(name(queue), queue, (first, next) -> next.has("node") ? next : first));
         ObjectNode answer = page.put(
                 PluginApi.object(),
                 "data",

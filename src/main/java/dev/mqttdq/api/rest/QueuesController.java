@@ -109,7 +109,7 @@ class QueuesController {
         requireEnabled();
         Map<String, CompletableFuture<Answer>> others = routing.ofOthers(request, new byte[0]);
         long free = freeBytes();
-        return polled.answer(QueueRouting.list(page, routing.own(request), queue -> tree(queue, free), others));
+        return polled.answer(QueueRouting.list(page, routing.own(), queue -> tree(queue, free), others));
     }
 
     @PostMapping({QUEUES, QUEUES_TOO})
@@ -314,11 +314,7 @@ class QueuesController {
             throw new ResponseStatusException(
                     HttpStatus.UNSUPPORTED_MEDIA_TYPE, "Content-Type must be application/json");
         }
-        byte[] bytes = request.getInputStream().readNBytes(MAX_BODY + 1);
-        if (bytes.length > MAX_BODY) {
-            throw new ResponseStatusException(
-                    HttpStatus.CONTENT_TOO_LARGE, "The request body exceeds " + MAX_BODY + " bytes");
-        }
+        byte[] bytes = Forwarding.body(request, MAX_BODY);
         try {
             if (JSON.readValue(bytes, Object.class) instanceof Map<?, ?> map) {
                 Map<String, Object> body = new LinkedHashMap<>();
