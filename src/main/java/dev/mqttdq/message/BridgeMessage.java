@@ -60,4 +60,9 @@ public record BridgeMessage(
                         left.properties().withUserProperties(others)))
                 .orElse(this);
     }
+
+    /** The same message in another clock's time base. */
+    public BridgeMessage withArrival(long millis) {
+        return new BridgeMessage(topic, payload, qos, retain, millis, properties);
+    }
 }

@@ -82,7 +82,7 @@ final class Retries {
     private void failed(StorageException reason) {
         if (failure == null || failure.kind() != reason.kind()) {
             Throwable cause = reason.getCause();
-            // A failure of the file system or the network needs no stack trace.
+            // A file system error needs no stack trace.
             LOG.atError()
                     .setCause(cause == null || cause instanceof IOException ? null : reason)
                     .log("Partition {}: {}; retrying", id, reason.getMessage());

@@ -34,7 +34,7 @@ public final class SettledOffsets {
         return low;
     }
 
-    boolean contains(long offset) {
+    public boolean contains(long offset) {
         return offset < low || next(offset) != offset;
     }
 

@@ -77,12 +77,6 @@ class QueueTransferController {
     }
 
     private static BridgeMessage shifted(BridgeMessage message, long millis) {
-        return new BridgeMessage(
-                message.topic(),
-                message.payload(),
-                message.qos(),
-                message.retain(),
-                message.arrivedAtMillis() + millis,
-                message.properties());
+        return message.withArrival(message.arrivedAtMillis() + millis);
     }
 }

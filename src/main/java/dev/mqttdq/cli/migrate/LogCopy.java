@@ -64,16 +64,7 @@ final class LogCopy {
             BridgeMessage message = stored.message();
             long arrival = clock.toWallTime(message.arrivedAtMillis()).toEpochMilli();
             CompletableFuture<Void> written = new CompletableFuture<>();
-            Append append = new Append(
-                    new BridgeMessage(
-                            message.topic(),
-                            message.payload(),
-                            message.qos(),
-                            message.retain(),
-                            arrival,
-                            message.properties()),
-                    stored.key(),
-                    AppendListener.of(written));
+            Append append = new Append(message.withArrival(arrival), stored.key(), AppendListener.of(written));
             // The partition would refuse only this one, and leave a gap.
             if (append.bound() > PartitionQueues.largestRecordBytes()) {
                 throw new StorageException(

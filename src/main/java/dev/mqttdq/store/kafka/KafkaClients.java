@@ -124,7 +124,7 @@ final class KafkaClients {
         Map<String, Object> all = new HashMap<>(Map.of(
                 "bootstrap.servers",
                 settings.kafka().bootstrapServers().stream()
-                        .map(ServerAddress::toString)
+                        .map(ServerAddress::written)
                         .toList(),
                 "security.protocol",
                 (configured.containsKey("sasl.mechanism") ? "SASL_" : "") + (tls == null ? "PLAINTEXT" : "SSL"),

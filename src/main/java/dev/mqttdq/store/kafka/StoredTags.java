@@ -49,7 +49,7 @@ final class StoredTags {
             for (MessageTag tag : tags) {
                 if (tag.offset() >= extent.first
                         && tag.offset() < extent.end
-                        && index.settled().next(tag.offset()) == tag.offset()) {
+                        && !index.settled().contains(tag.offset())) {
                     reader.accept(tag);
                 }
             }
