@@ -4,10 +4,13 @@ import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.StoredProperties;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +38,8 @@ public final class LocalSessionNotes {
     private final StoredProperties notes;
     private final DropBaselines dropBaselines;
     private volatile BooleanSupplier mayUnsubscribe = () -> true;
+    private Map<String, List<String>> clientIdsByBridge = Map.of();
+    private long indexedModifications = -1;
 
     public LocalSessionNotes(Catalog catalog, String key) {
         dropBaselines = new DropBaselines(catalog, key + ".drops");
@@ -105,10 +110,22 @@ public final class LocalSessionNotes {
 
     /** The sessions of a bridge at a server; more than one only during a {@link SessionHandover}. */
     synchronized List<String> clientIds(String bridge, String server) {
-        return notes.names().stream()
-                .filter(clientId -> isOf(bridge, clientId) && isAt(server, lines(clientId)))
+        return clientIdsByBridge().getOrDefault(bridge, List.of()).stream()
+                .filter(clientId -> isAt(server, lines(clientId)))
                 .sorted()
                 .toList();
+    }
+
+    /** Cached, because the lifecycle looks up every bridge and queue in each pass. */
+    private Map<String, List<String>> clientIdsByBridge() {
+        long modifications = notes.modifications();
+        if (modifications != indexedModifications) {
+            clientIdsByBridge = notes.names().stream()
+                    .collect(Collectors.groupingBy(clientId ->
+                            lines(clientId).stream().skip(BRIDGE).findFirst().orElse(UNCLAIMED)));
+            indexedModifications = modifications;
+        }
+        return clientIdsByBridge;
     }
 
     /** Whether the broker should have this session. */
@@ -193,8 +210,9 @@ public final class LocalSessionNotes {
                 .filter(lines -> lines.size() > BRIDGE && isAt(server, lines))
                 .map(lines -> lines.get(BRIDGE))
                 .toList();
+        Set<String> used = new HashSet<>(clientIds);
         return notes.names().stream()
-                .filter(clientId -> !clientIds.contains(clientId))
+                .filter(clientId -> !used.contains(clientId))
                 .filter(clientId -> bridges.stream().noneMatch(bridge -> isOf(bridge, clientId)))
                 .filter(clientId -> isAt(server, lines(clientId)))
                 .sorted()

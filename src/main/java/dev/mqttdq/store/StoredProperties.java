@@ -25,6 +25,7 @@ public final class StoredProperties {
 
     private VersionedProperties current;
     private long revision;
+    private long modifications;
 
     /** @param onFailure receives the reason why a change was not saved */
     public StoredProperties(Catalog catalog, String key, int version, Consumer<String> onFailure) {
@@ -42,12 +43,19 @@ public final class StoredProperties {
             current = VersionedProperties.read(catalog, key, version);
             apply(unsaved, current.properties());
             revision = stored;
+            modifications++;
         }
         return current.properties();
     }
 
     private static void apply(Map<String, Optional<String>> changes, Properties target) {
         changes.forEach((name, value) -> target.compute(name, (same, old) -> value.orElse(null)));
+    }
+
+    /** Grows with each change by any writer, so that a caller can cache what it derives from the entries. */
+    public synchronized long modifications() {
+        properties();
+        return modifications;
     }
 
     public synchronized Set<String> names() {
@@ -78,6 +86,7 @@ public final class StoredProperties {
     private void save() {
         Map<String, Optional<String>> changes = Map.copyOf(unsaved);
         apply(changes, current.properties());
+        modifications++;
         catalog.update(key, document -> {
                     Properties merged = VersionedProperties.parse(document, catalog.locate(key), version)
                             .properties();

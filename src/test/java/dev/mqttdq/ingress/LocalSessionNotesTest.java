@@ -38,6 +38,23 @@ class LocalSessionNotesTest {
     }
 
     @Test
+    void lookupByBridgeFollowsEachChange() {
+        LocalSubscription session = subscription("a/#", Qos.EXACTLY_ONCE);
+        String server = session.source().server();
+        LocalSessionNotes notes = notes();
+        assertThat(notes.clientIds(session.bridge(), server)).isEmpty();
+
+        notes.settled(session);
+        assertThat(notes.clientIds(session.bridge(), server)).containsExactly(session.clientId());
+
+        assertThat(notes.claim("renamed", session.bridge(), server)).contains(session.clientId());
+        assertThat(notes.clientIds(session.bridge(), server)).isEmpty();
+
+        notes.ended(session.clientId());
+        assertThat(notes.clientIds("renamed", server)).isEmpty();
+    }
+
+    @Test
     void keepsAnEarlierFilterUntilTheNewOneIsSettled() {
         notes().begin(subscription("a/#", Qos.EXACTLY_ONCE));
         notes().begin(subscription("b/#", Qos.EXACTLY_ONCE));
