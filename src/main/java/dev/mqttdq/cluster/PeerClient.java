@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Flow.Subscription;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DeserializationFeature;
@@ -91,12 +92,18 @@ public final class PeerClient implements AutoCloseable {
         if (asked.contentType() != null) {
             request.header("Content-Type", asked.contentType());
         }
-        CompletableFuture<HttpResponse<byte[]>> exchange = http.sendAsync(
-                request.build(),
-                head -> new AnswerBody(
-                        any && head.statusCode() != 401 ? null : problem(head),
-                        any ? MAX_FORWARDED_BYTES : MAX_ANSWER_BYTES,
-                        any ? "" : ": is it another service?"));
+        CompletableFuture<HttpResponse<byte[]>> exchange;
+        try {
+            exchange = http.sendAsync(
+                    request.build(),
+                    head -> new AnswerBody(
+                            any && head.statusCode() != 401 ? null : problem(head),
+                            any ? MAX_FORWARDED_BYTES : MAX_ANSWER_BYTES,
+                            any ? "" : ": is it another service?"));
+        } catch (RejectedExecutionException e) {
+            // Closing a loop does not wait for its current task, so a poll can arrive after close().
+            return CompletableFuture.failedFuture(new PeerException("was not queried: this instance is shutting down"));
+        }
         return exchange.copy()
                 .orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS)
                 .whenComplete((answer, failure) -> exchange.cancel(true))

@@ -71,17 +71,22 @@ final class SharedQueuePeers extends RemoteQueues {
         }
         for (Member peer : peers) {
             client.queues(peer.address(), settings.get().timeout())
-                    .whenCompleteAsync(
-                            (node, failure) -> {
-                                if (failure != null) {
-                                    log.debug("Peer {} does not respond; the status lists it as failed", peer, failure);
-                                } else if (node.entrance() != null
-                                        && !node.instance().equals(self.instance())
-                                        && !node.entrance().equals(entrances.put(peer, node.entrance()))) {
-                                    listeners.forEach(Runnable::run);
-                                }
-                            },
-                            loop::execute);
+                    .whenComplete((node, failure) -> loop.execute(() -> {
+                        if (failure == null) {
+                            polled(peer, node);
+                        } else {
+                            log.debug("Peer {} does not respond; the status lists it as failed", peer, failure);
+                        }
+                    }));
+        }
+    }
+
+    private void polled(Member peer, QueueNode node) {
+        Entrance entrance = node.entrance();
+        if (entrance != null
+                && !node.instance().equals(self.instance())
+                && !entrance.equals(entrances.put(peer, entrance))) {
+            listeners.forEach(Runnable::run);
         }
     }
 

@@ -70,6 +70,18 @@ class PeerViewsTest {
         });
     }
 
+    /** A polling thread can still be running when the service closes the client. */
+    @Test
+    void aRequestDuringShutdownFailsWithoutThrowing() {
+        HttpPeer b = peer(HttpPeer.answering(view("node-b", "b", 5)));
+        client.close();
+
+        assertThat(client.queues(b.address(), PATIENT))
+                .failsWithin(PATIENT)
+                .withThrowableThat()
+                .withMessageContaining("this instance is shutting down");
+    }
+
     @Test
     void asksWithTheSecret() {
         HttpPeer b = peer(HttpPeer.answering(view("node-b", "b", 5)));

@@ -143,8 +143,7 @@ class KafkaFailoverIT {
                                 || line.contains("$share")
                                 || line.matches(".* as mqtt-dq.* c1,.*")))
                 .isEmpty();
-        site.instances.forEach(one -> assertThat(one.process().log().lines().filter(line -> line.contains("bug")))
-                .isEmpty());
+        site.assertNoBugIsLogged();
         System.out.printf(
                 "%s: %d messages, %d duplicates so far%n",
                 test.getDisplayName(),

@@ -47,8 +47,7 @@ class KafkaFeaturesIT {
 
     @AfterEach
     void noBugIsLogged() {
-        site.instances.forEach(one -> assertThat(one.process().log().lines().filter(line -> line.contains("bug")))
-                .isEmpty());
+        site.assertNoBugIsLogged();
     }
 
     private void configure(String more) {

@@ -22,6 +22,7 @@ import tools.jackson.databind.JsonNode;
 /** Instances of the packaged service on one Kafka cluster, between a local and a remote broker. */
 final class Site implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(Integer.getInteger("patience", 180));
+    private static final int STACK_TRACE_LINES = 15;
 
     /** With the default in-flight limit, and the queue size that the manual asks for. */
     final Mosquitto local = Mosquitto.builder().maxInflight(20).build();
@@ -167,6 +168,19 @@ final class Site implements AutoCloseable {
                             .as("%s", owners)
                             .isGreaterThanOrEqualTo(units / running().size()));
         }));
+    }
+
+    /** A failure shows the stack trace, because CI keeps no service logs. */
+    void assertNoBugIsLogged() {
+        for (Instance one : instances) {
+            assertThat(one.process()
+                            .log()
+                            .lines()
+                            .dropWhile(line -> !line.contains("bug"))
+                            .limit(STACK_TRACE_LINES))
+                    .as("log of %s", one.name)
+                    .isEmpty();
+        }
     }
 
     @Override
