@@ -17,15 +17,13 @@ import java.util.function.IntConsumer;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class InboundHandler extends SimpleChannelInboundHandler<Object> {
 
-    private static final long LINGER_NANOS = 1_000_000;
-
     private final Channel channel;
     private final OutboundHandler outbound;
     private final ReceiveBudget budget;
     private final IntConsumer released;
     private final Arrivals arrivals;
+    private final ReadPacer pacer = new ReadPacer();
     private boolean lingering;
-    private long lastRead;
     private boolean hasDelivered;
     private volatile boolean batchOpen;
 
@@ -72,6 +70,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
 
     private void receive(InboundPublish publish) throws IOException {
         batchOpen = true;
+        pacer.received(publish.qos());
         if (!arrivals.take(publish)) {
             outbound.reply(MqttMessageType.PUBREC, publish.packetId());
         }
@@ -99,15 +98,13 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
     public void channelReadComplete(ChannelHandlerContext ctx) {
         deliverBatch();
         batchOpen = false;
-        long now = ctx.executor().ticker().nanoTime();
-        if (now - lastRead < 2 * LINGER_NANOS) {
-            linger();
+        long pause = pacer.readComplete(ctx.executor().ticker().nanoTime());
+        if (pause > 0) {
+            linger(pause);
         }
-        lastRead = now;
     }
 
-    /** Brokers write packets one by one. Under load, a short pause between reads turns them into batches. */
-    private void linger() {
+    private void linger(long nanos) {
         lingering = true;
         updateAutoRead();
         channel.eventLoop()
@@ -116,7 +113,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
                             lingering = false;
                             updateAutoRead();
                         },
-                        LINGER_NANOS,
+                        nanos,
                         TimeUnit.NANOSECONDS);
     }
 
