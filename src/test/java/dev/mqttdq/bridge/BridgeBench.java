@@ -10,13 +10,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.springframework.util.FileSystemUtils;
 
 /**
  * Measures a bridge, as it is by default, beside mosquitto's own bridge, which keeps its messages in
  * memory, with the same messages in the same run: publisher, brokers, the service and the subscriber share one machine. Prints
  * a table in Markdown.
  *
- * <p>Arguments: messages for each figure (100,000), QoS (1), {@code proto_ver} towards the remote (v4), {@code max_inflight} (32).
+ * <p>Arguments: messages for each figure (100,000), QoS (1), {@code proto_ver} towards the remote (v4), {@code max_inflight} (32),
+ * and the peer: {@code mosquitto} or the commit of an earlier release.
  */
 final class BridgeBench {
 
@@ -33,12 +35,14 @@ final class BridgeBench {
     private final int qos;
     private final String version;
     private final String maxInflight;
+    private final String peer;
 
     BridgeBench(String[] args) {
         messages = args.length > 0 ? Integer.parseInt(args[0]) : 100_000;
         qos = args.length > 1 ? Integer.parseInt(args[1]) : 1;
         version = args.length > 2 ? args[2] : "v4";
         maxInflight = args.length > 3 ? args[3] : "32";
+        peer = args.length > 4 ? args[4] : "mosquitto";
     }
 
     public static void main(String[] args) throws Exception {
@@ -46,37 +50,44 @@ final class BridgeBench {
     }
 
     private void run() throws Exception {
-        Figures theirs = mosquitto();
+        Figures theirs = peer.equals("mosquitto") ? mosquitto() : service(builder -> builder.release(peer));
         Figures ours = service(UnaryOperator.identity());
-        double plain = plainSubscriber();
-        System.out.printf("%n%d messages of %d bytes, QoS %d, %s:%n%n", messages, PAYLOAD_BYTES, qos, version);
-        System.out.println("| what | messages/s | µs of CPU a message | mosquitto's bridge, messages/s | ratio |");
-        System.out.println("|---|---:|---:|---:|---:|");
-        row("live", ours.live, theirs.live);
-        row("onto the disk, remote away", ours.onto, theirs.onto);
-        row("off the disk, remote back", ours.off, theirs.off);
+        System.out.printf("%n%d messages of %d bytes, QoS %d, %s:%n", messages, PAYLOAD_BYTES, qos, version);
+        print("mqtt-dq", ours, peer, theirs);
         if (Double.isNaN(theirs.off.perSecond)) {
-            System.out.println("\nNaN: mosquitto's bridge stopped before it had sent all.");
+            System.out.println("\nNaN: the peer stopped before it had sent all messages.");
         }
+        System.out.println("\n| Limit | Value |\n|---|---:|");
         System.out.printf(
-                "%nA client that only counts gets %,.0f messages/s from the same local broker; onto the disk is %.2f of that.%n",
-                plain, ours.onto.perSecond / plain);
+                "| Source broker to a subscriber that only counts, messages/s | %,.0f |%n", plainSubscriber());
+        System.out.printf("| Remote broker's CPU while draining, µs/message | %.1f |%n", ours.remoteCpuMicros);
+        System.out.printf("| Service CPU in the first live pass, with JIT, µs/message | %.1f |%n", ours.coldCpuMicros);
     }
 
     /** @param cpuMicros of the service, for each message */
     record Figure(double perSecond, double cpuMicros) {}
 
-    record Figures(Figure live, Figure onto, Figure off) {}
+    record Figures(Figure live, Figure onto, Figure off, double remoteCpuMicros, double coldCpuMicros) {}
 
-    static void row(String what, Figure ours, Figure theirs) {
+    static void print(String name, Figures ours, String peer, Figures theirs) {
+        System.out.printf(
+                "%n| Phase | %s, messages/s | CPU, µs/message | %s, messages/s | Ratio |%n|---|---:|---:|---:|---:|%n",
+                name, peer);
+        row("Live", ours.live, theirs.live);
+        row("Storing during an outage", ours.onto, theirs.onto);
+        row("Draining the backlog", ours.off, theirs.off);
+    }
+
+    private static void row(String what, Figure ours, Figure theirs) {
         System.out.printf(
                 "| %s | %,.0f | %.1f | %,.0f | %.2f |%n",
                 what, ours.perSecond, ours.cpuMicros, theirs.perSecond, ours.perSecond / theirs.perSecond);
     }
 
-    /** With new brokers each time: at QoS 2 those of the last time may hold messages that mosquitto's bridge does not send on. */
+    /** One pass to warm up the load clients. Each has new brokers, because at QoS 2 mosquitto's bridge can leave messages behind. */
     private Figures mosquitto() throws Exception {
-        return lastOfThree(number -> mosquittoOnce());
+        mosquittoOnce();
+        return mosquittoOnce();
     }
 
     private Figures mosquittoOnce() throws Exception {
@@ -116,20 +127,18 @@ final class BridgeBench {
             service.status().awaitOk("bench");
             Path stat = Path.of("/proc/" + service.pid() + "/stat");
             Cpu withCompiler = () -> ticks(Files.readString(stat)) * 1_000_000 / TICKS_PER_SECOND;
-            return lastOfThree(number -> {
-                Figures figures = round(
-                        local,
-                        remote,
-                        number == 1 ? withCompiler : () -> cpuMicros(service.pid()),
-                        () -> service.status().await("bench", stats -> stats.enqueue() >= 2L * number * messages));
-                if (number == 1) {
-                    System.out.printf(
-                            "First %d live messages after the start: %.1f µs of CPU each, including JIT compilation%n",
-                            messages, figures.live.cpuMicros);
-                }
-                return figures;
-            });
+            Figures cold = round(local, remote, withCompiler, stored(service, 1));
+            // The third pass counts: JIT compilation takes a minute or two of a service's life.
+            round(local, remote, () -> 0L, stored(service, 2));
+            Figures warm = round(local, remote, () -> cpuMicros(service.pid()), stored(service, 3));
+            return new Figures(warm.live, warm.onto, warm.off, warm.remoteCpuMicros, cold.live.cpuMicros);
+        } finally {
+            FileSystemUtils.deleteRecursively(data);
         }
+    }
+
+    private Runnable stored(ServiceProcess service, int pass) {
+        return () -> service.status().await("bench", stats -> stats.enqueue() >= 2L * pass * messages);
     }
 
     /** As for mosquitto's bridge; otherwise a drain includes the back-off of the last connection. Earlier releases lack both settings. */
@@ -172,18 +181,6 @@ final class BridgeBench {
         long micros() throws IOException;
     }
 
-    @FunctionalInterface
-    private interface Round {
-        Figures run(int number) throws Exception;
-    }
-
-    /** Java compiles for a minute or two what a service does for months. */
-    private static Figures lastOfThree(Round round) throws Exception {
-        round.run(1);
-        round.run(2);
-        return round.run(3);
-    }
-
     private Figures round(Mosquitto local, Mosquitto remote, Cpu cpu, Runnable untilStored) throws Exception {
         Figure live;
         try (LoadClient publisher = new LoadClient(local.port(), "publisher");
@@ -217,10 +214,8 @@ final class BridgeBench {
         try (LoadClient subscriber = subscribing.join()) {
             // Of the second half: by then all connections are back from their different back-offs.
             double seconds = subscriber.awaitArrived(messages) ? 2 * subscriber.secondsOfSecondHalf() : Double.NaN;
-            System.out.printf(
-                    "Drain: the remote broker used %.1f µs of CPU per message%n",
-                    (double) cpuMicros(remote.pid()) / messages);
-            return new Figures(live, onto, figure(seconds, cpu.micros() - cpuBefore));
+            Figure off = figure(seconds, cpu.micros() - cpuBefore);
+            return new Figures(live, onto, off, (double) cpuMicros(remote.pid()) / messages, Double.NaN);
         }
     }
 

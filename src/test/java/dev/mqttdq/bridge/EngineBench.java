@@ -72,11 +72,7 @@ final class EngineBench {
         BridgeBench.Figures disk = bench.service(common);
         BridgeBench.Figures shared = bench.service(service ->
                 kafka.configure(common.apply(service), UUID.randomUUID().toString(), "only"));
-        System.out.println(
-                "\n| Phase | Kafka engine, messages/s | Service CPU, µs/message | Disk engine, messages/s | Ratio |\n|---|---:|---:|---:|---:|");
-        BridgeBench.row("Live", shared.live(), disk.live());
-        BridgeBench.row("Storing", shared.onto(), disk.onto());
-        BridgeBench.row("Draining", shared.off(), disk.off());
+        BridgeBench.print("Kafka engine", shared, "Disk engine", disk);
     }
 
     private ServiceProcess start(String deployment, String config) {
@@ -158,6 +154,7 @@ final class EngineBench {
                 + IntStream.range(0, QUEUES)
                         .mapToObj("queues.declare.q%1$d.topic_filter = \"q/%1$d\"\n"::formatted)
                         .collect(Collectors.joining());
+        System.out.println("\n| Queues | Phase | Seconds from the start until all have subscribed |\n|---:|---|---:|");
         for (String phase : List.of("create", "reopen")) {
             long begun = System.nanoTime();
             ServiceProcess service = start("queues", config);
@@ -169,9 +166,7 @@ final class EngineBench {
                                             .filter(JsonNode::asBoolean)
                                             .count()
                                     == QUEUES);
-            System.out.printf(
-                    "%,d queues, %s: all subscribed %.0f s after the start%n",
-                    QUEUES, phase, (System.nanoTime() - begun) / 1e9);
+            System.out.printf("| %,d | %s | %.0f |%n", QUEUES, phase, (System.nanoTime() - begun) / 1e9);
             service.terminate();
         }
     }

@@ -47,8 +47,7 @@ final class LinkBench {
 
     public static void main(String[] args) throws Exception {
         List<String> rows = new ArrayList<>();
-        for (String link :
-                args.length > 0 ? List.of(args) : List.of("64:600", "10000:80", "10000:600", "2000:1200", "50000:20")) {
+        for (String link : args.length > 0 ? List.of(args) : List.of("64:600", "10000:600", "50000:20")) {
             LinkBench bench = new LinkBench(link);
             rows.addAll(
                     List.of(bench.service(false), bench.service(true), bench.mosquitto(false), bench.mosquitto(true)));

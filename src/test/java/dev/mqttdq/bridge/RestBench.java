@@ -15,8 +15,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class RestBench {
 
-    private static final int MINUTES = 6;
-    private static final int IDLE_MINUTES = 2;
+    private static final int MINUTES = 3;
+    private static final int IDLE_MINUTES = 1;
     private static final int PER_SECOND = 200;
     private static final int PAYLOAD_BYTES = 200;
     private static final long SECOND = 1_000_000_000L;

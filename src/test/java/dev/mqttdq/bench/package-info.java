@@ -1,0 +1,5 @@
+/** Tools that the benchmarks share. */
+@NullMarked
+package dev.mqttdq.bench;
+
+import org.jspecify.annotations.NullMarked;
