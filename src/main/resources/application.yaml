@@ -47,10 +47,10 @@ server:
   compression:
     enabled: true
   tomcat:
-    # Of each port. One request to a connection: nobody piles up answers that he does not read.
+    # Limits per port. One request per connection, so that a client cannot accumulate unread responses.
     max-keep-alive-requests: 1
     max-connections: 1000
-    # They come faster than they are let in; the next one may be a probe.
+    # Connections can arrive faster than they are accepted, and the next one may be a health probe.
     accept-count: 1000
     threads:
       max: 60

@@ -14,6 +14,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -261,6 +262,21 @@ class CommandLineTest {
                 .isEqualTo(CommandLine.INVALID);
         assertThat(text(err)).contains("bridges.all.pool_size");
         assertThat(run("check", file(GOOD), "--strikt")).isEqualTo(CommandLine.USAGE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"check --with-environment", "migrate"})
+    void explainsInvalidSpringYamlWithoutQuotingIt(String command) throws Exception {
+        Path yaml = Files.writeString(directory.resolve("application.yaml"), "a: 1\npassword: hunter2: x\n");
+        String[] arguments = Stream.concat(
+                        Stream.of(command.split(" ")),
+                        Stream.of(file(GOOD), "--spring.config.additional-location=" + yaml))
+                .toArray(String[]::new);
+
+        assertThat(run(arguments)).isEqualTo(CommandLine.INVALID);
+        assertThat(text(err))
+                .contains("application.yaml", "line 2 must be valid YAML: unexpected ':'")
+                .doesNotContain("hunter2", "Exception");
     }
 
     @ParameterizedTest

@@ -77,6 +77,19 @@ class PackagedJarIT {
         }
     }
 
+    @Test
+    void explainsInvalidSpringYamlWithoutQuotingIt() throws IOException {
+        Path yaml = Files.writeString(directory.resolve("application.yaml"), "a: 1\npassword: hunter2: x\n");
+
+        try (ServiceProcess process = ServiceProcess.builder("invalid-yaml", directory.resolve("data"))
+                .packaged()
+                .property("spring.config.additional-location", yaml.toString())
+                .start()) {
+            assertThat(process.awaitExit()).isEqualTo(1);
+            assertThat(process.log()).contains("line 2 must be valid YAML").doesNotContain("hunter2", "Exception");
+        }
+    }
+
     /** As the image, the chart and the service unit have it: half a service would be worse than none. */
     @Test
     void endsWhenItIsOutOfMemory() throws IOException {

@@ -1,6 +1,8 @@
 package dev.mqttdq.config.reload;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.source.ConfigFileFormats;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -37,15 +39,23 @@ public final class DeploymentCheck {
             BiFunction<Configuration, Supplier<SslBundles>, T> action) {
         String[] arguments = Stream.concat(Stream.of("--mqtt-dq.config-file=" + file), settings.stream())
                 .toArray(String[]::new);
-        try (ConfigurableApplicationContext context = new SpringApplicationBuilder(
-                        DeploymentCheck.class, SslAutoConfiguration.class)
-                .lazyInitialization(true)
-                .web(WebApplicationType.NONE)
-                .listeners(new ConfigMapStartup())
-                .run(arguments)) {
+        try (ConfigurableApplicationContext context = prepare(arguments)) {
             return action.apply(
                     new ConfigurationLoader(context.getEnvironment(), variables).load(),
                     () -> context.getBean(SslBundles.class));
+        }
+    }
+
+    private static ConfigurableApplicationContext prepare(String[] arguments) {
+        try {
+            return new SpringApplicationBuilder(DeploymentCheck.class, SslAutoConfiguration.class)
+                    .lazyInitialization(true)
+                    .web(WebApplicationType.NONE)
+                    .listeners(new ConfigMapStartup())
+                    .run(arguments);
+        } catch (RuntimeException e) {
+            throw new InvalidConfigurationException(
+                    List.of(ConfigFileFormats.springYamlProblem(e).orElseThrow(() -> e)));
         }
     }
 }

@@ -7,7 +7,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -103,13 +106,25 @@ public final class ConfigFileFormats {
             }
             return tree;
         } catch (YAMLException e) {
-            // The library's own words quote the text, which may hold secrets.
-            boolean isPlaced = e instanceof MarkedYAMLException marked && marked.getProblemMark() != null;
-            String line = isPlaced
-                    ? "line " + (((MarkedYAMLException) e).getProblemMark().getLine() + 1) + " "
-                    : "";
-            throw new ConfigSyntaxException(line + "must be valid YAML: " + yamlCause(e));
+            throw new ConfigSyntaxException(describe(e));
         }
+    }
+
+    /** The problem, if Spring failed to load one of its own YAML files. */
+    public static Optional<Problem> springYamlProblem(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .filter(YAMLException.class::isInstance)
+                .findFirst()
+                .map(cause ->
+                        new Problem("Spring properties (application.yaml)", null, describe((YAMLException) cause)));
+    }
+
+    /** The library's own message quotes the text, which may hold secrets. */
+    private static String describe(YAMLException failure) {
+        String line = failure instanceof MarkedYAMLException marked && marked.getProblemMark() != null
+                ? "line " + (marked.getProblemMark().getLine() + 1) + " "
+                : "";
+        return line + "must be valid YAML: " + yamlCause(failure);
     }
 
     private static String yamlCause(YAMLException failure) {
