@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.springframework.util.FileSystemUtils;
@@ -46,15 +45,15 @@ final class LinkBench {
     }
 
     public static void main(String[] args) throws Exception {
-        List<String> rows = new ArrayList<>();
-        for (String link : args.length > 0 ? List.of(args) : List.of("64:600", "10000:600", "50000:20")) {
-            LinkBench bench = new LinkBench(link);
-            rows.addAll(
-                    List.of(bench.service(false), bench.service(true), bench.mosquitto(false), bench.mosquitto(true)));
-        }
         System.out.println(
                 "| Link | Bridge | Utilization | Alarm latency | Bytes per message |\n|---|---|---:|---:|---:|");
-        rows.forEach(System.out::println);
+        for (String link : args.length > 0 ? List.of(args) : List.of("64:600", "10000:600", "50000:20")) {
+            LinkBench bench = new LinkBench(link);
+            System.out.println(bench.service(false));
+            System.out.println(bench.service(true));
+            System.out.println(bench.mosquitto(false));
+            System.out.println(bench.mosquitto(true));
+        }
     }
 
     private EmulatedLink linkTo(Mosquitto remote) throws IOException {
@@ -102,7 +101,8 @@ final class LinkBench {
 
     /** Alarms get a connection of their own, as in the service. The tuned window is twice the bandwidth-delay product. */
     private String mosquitto(boolean tuned) throws Exception {
-        int window = tuned ? (int) Math.max(2, Math.min(65_535, 2L * kbit * rttMillis / 8 / PAYLOAD_BYTES)) : 20;
+        // The alarm's Paho client reads the broker's Receive Maximum as a signed number.
+        int window = tuned ? (int) Math.max(2, Math.min(32_767, 2L * kbit * rttMillis / 8 / PAYLOAD_BYTES)) : 20;
         try (Mosquitto remote = broker(65_535);
                 EmulatedLink link = linkTo(remote);
                 Mosquitto local = broker(
