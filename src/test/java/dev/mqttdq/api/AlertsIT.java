@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
@@ -42,6 +43,7 @@ import org.springframework.context.ConfigurableApplicationContext;
  * stands in {@code grafana/alerts.test.yaml} alone.
  */
 @RequiresPrograms({"promtool", "mosquitto"})
+@Tag("slow")
 class AlertsIT {
 
     private static final int NOT_AUTHORIZED = 0x87;

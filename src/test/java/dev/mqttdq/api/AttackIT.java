@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,6 +28,7 @@ import org.slf4j.LoggerFactory;
  * Whoever can reach the ports, without a login, stops neither the probes of the kubelet nor the messages. Each attack lasts for
  * some rounds, or as long as said: {@code ./mvnw test -Dtest=AttackIT -Dattack.duration=PT10M}.
  */
+@Tag("slow")
 class AttackIT {
 
     private static final int ROUNDS = 10;

@@ -20,10 +20,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A pod that starts while the Kubernetes API is away does not know all of its configuration. */
+@Tag("slow")
 class AbsentKubernetesApiIT {
 
     private static final String FILE = """

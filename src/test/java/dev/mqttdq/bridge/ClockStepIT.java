@@ -19,11 +19,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.stream.IntStream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Steps the wall clock of the packaged service with libfaketime. */
 @RequiresPrograms({"mosquitto", "faketime"})
+@Tag("slow")
 class ClockStepIT {
 
     @Test

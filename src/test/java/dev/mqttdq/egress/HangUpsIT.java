@@ -29,6 +29,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Remotes that end the connection at a message they do not want, as many cloud services do, and say nothing else about it. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class HangUpsIT {
 
     private static final int MESSAGES = 1_000;

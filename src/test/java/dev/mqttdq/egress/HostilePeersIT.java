@@ -15,6 +15,7 @@ import dev.mqttdq.testkit.ScriptedPeer;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Remotes that speak no MQTT, or answer what was never said; a healthy one beside them notices nothing. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class HostilePeersIT {
 
     private static final String PUBACK_FOR_NOBODY = "40021234";

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Connections to the remote that end at the worst moments. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class LostConnectionsIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

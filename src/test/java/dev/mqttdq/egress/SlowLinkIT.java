@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Timeouts must end dead links, but not slow transfers. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class SlowLinkIT {
 
     private static final Duration SECOND = Duration.ofSeconds(1);

@@ -14,6 +14,7 @@ import dev.mqttdq.testkit.ScriptedPeer;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Remotes that one can connect to, and that take no message. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class TakingNothingIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A disk that stores nothing for a while. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class BackPressureIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -32,6 +32,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Source brokers that lose messages or grant less than requested: the loss is prevented, or else reported. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class SourceFaultsIT {
 
     @TempDir

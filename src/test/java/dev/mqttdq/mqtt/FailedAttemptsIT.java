@@ -26,12 +26,14 @@ import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Attempts without end, with next to no wait between them, leave nothing behind. */
 @Isolated // It counts threads and descriptors.
+@Tag("slow")
 class FailedAttemptsIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

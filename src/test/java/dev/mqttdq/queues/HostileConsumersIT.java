@@ -24,6 +24,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Clients that mean no good, against a service with little memory: it stays well, and honest consumers go on. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @RequiresPrograms("mosquitto")
+@Tag("slow")
 class HostileConsumersIT {
 
     private static final int HEAP_MEGABYTES = 128;

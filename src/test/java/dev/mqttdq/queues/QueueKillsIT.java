@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * SIGKILL at random moments while messages come in and go out: what the local broker acknowledged to the publisher reaches a
  * consumer. The system property {@code crash.kills} says how often (2).
  */
+@Tag("slow")
 class QueueKillsIT {
 
     private static final int KILLS = Integer.getInteger("crash.kills", 2);

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills a process that appends and publishes, again and again on one directory, and holds what is found against what the
  * process was told. The system property {@code store.crash.rounds} says how often.
  */
+@Tag("slow")
 class CrashIT {
 
     private static final int ROUNDS = Integer.getInteger("store.crash.rounds", 6);

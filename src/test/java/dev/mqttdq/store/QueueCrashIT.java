@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills a process that feeds a last-value queue and acknowledges in no order, again and again on one directory. The system
  * property {@code store.crash.rounds} says how often.
  */
+@Tag("slow")
 class QueueCrashIT {
 
     private static final int ROUNDS = Integer.getInteger("store.crash.rounds", 6);

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The system property {@code store.backlog.messages} says how many messages of one kilobyte make a backlog. */
+@Tag("slow")
 class SmallHeapIT {
 
     private static final int MESSAGES = Integer.getInteger("store.backlog.messages", 150_000);

@@ -19,11 +19,13 @@ import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Clients that break the protocol or take what they can get: they are ended, and a client that behaves does not notice. */
+@Tag("slow")
 class HostileClientsIT {
 
     /** Longer than a test waits: what ends sooner was not ended by a time limit. */

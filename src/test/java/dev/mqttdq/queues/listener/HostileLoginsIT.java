@@ -12,9 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Somebody at the same address who would keep others from logging in: a user whose password is hashed gets in. */
+@Tag("slow")
 class HostileLoginsIT {
 
     private final ListenerFixture fixture = closedToStrangers();

@@ -23,10 +23,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A file system of 64 MB filled to the brim and freed again. Needs the right to mount one; skipped without. */
+@Tag("slow")
 class FullDiskIT {
 
     private static final int COUNT = 40;
