@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 /**
  * Measures a partition beside a plain file that does the same: write and force. Prints a table in Markdown.
  *
- * <p>Arguments: the directory to write to (default: a temporary one), seconds for each figure (default: 6), messages of the
+ * <p>Arguments: a directory on the disk to measure (default: the temporary directory), seconds for each figure (default: 6), messages of the
  * large partition (default: 1,000,000; 0 leaves its figures out).
  */
 final class StoreBench {
@@ -46,10 +46,11 @@ final class StoreBench {
     }
 
     public static void main(String[] args) throws IOException, InterruptedException {
-        Path base =
-                args.length > 0 ? Files.createDirectories(Path.of(args[0])) : Files.createTempDirectory("store-bench");
+        Path parent = Path.of(args.length > 0 ? args[0] : System.getProperty("java.io.tmpdir"));
         double seconds = args.length > 1 ? Double.parseDouble(args[1]) : 6;
         int backlog = args.length > 2 ? Integer.parseInt(args[2]) : 1_000_000;
+        // The parent may hold the user's files, so only this subdirectory is written and deleted.
+        Path base = Files.createTempDirectory(Files.createDirectories(parent), "store-bench");
         try {
             new StoreBench(base, seconds, backlog).run();
         } finally {
