@@ -12,7 +12,8 @@
 
   <groupId>dev.mqttdq</groupId>
   <artifactId>mqtt-dq</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <!-- The only source of the version. CONTRIBUTING.md explains how to change it. -->
+  <version>0.4.0</version>
   <name>mqtt-dq</name>
   <description>MQTT bridges and message queues on disk, beside any MQTT broker</description>
   <!-- Empty, so that the packages do not inherit the home page of the parent. -->
@@ -786,7 +787,7 @@
       </build>
     </profile>
     <profile>
-      <!-- An image without an engine: ./mvnw -Pimage package jib:build -Djib.to.image=registry.example.com/mqtt-dq:0.1.0 -->
+      <!-- An image without an engine: ./mvnw -Pimage package jib:build -Djib.to.image=registry.example.com/mqtt-dq:VERSION -->
       <id>image</id>
       <build>
         <plugins>

@@ -38,6 +38,7 @@ function forgive(text) {
 const states = {
   async empty() {
     await look('overview', 2);
+    assert.match(await page.getByRole('contentinfo').innerText(), /^mqtt-dq \d+\.\d+\.\d+\S* \(commit \S+\)$/);
     await page.getByRole('link', {name: /^Configuration/}).click();
     await page.getByText('Read-only.').waitFor();
     assert.equal(await page.getByRole('button', {name: /Add|Review/}).count(), 0);

@@ -133,6 +133,7 @@ function App() {
           : html`<${Overview} data=${data} history=${bridgeHistory} concerns=${[...troubled.bridges, ...troubled.queues]}
                               view=${bridgeView} setView=${setBridgeView} act=${act} />`)}
     </main>
+    ${data?.build && html`<footer class="build">mqtt-dq ${data.build.version} (commit ${data.build.commit})</footer>`}
     <div class="toasts" role="status" aria-live="polite">
       ${message && html`<div class=${`toast ${message.bad ? 'bad' : ''}`}>${message.text}</div>`}
     </div>`;

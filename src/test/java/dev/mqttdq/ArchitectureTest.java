@@ -37,7 +37,7 @@ class ArchitectureTest {
 
     /** From the bottom to the top; a package may import those of lower levels only. */
     private static final List<List<String>> LEVELS = List.of(
-            List.of("message", "loop", "file"),
+            List.of("message", "loop", "file", "version"),
             List.of("key"),
             List.of("config"),
             List.of("store", "mqtt", "login"),

@@ -2,6 +2,7 @@ package dev.mqttdq.cli;
 
 import dev.mqttdq.message.NearestName;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.version.BuildInfo;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -111,8 +112,7 @@ public final class CommandLine {
 
     @Command(name = "version", aliases = "--version", description = "Print the version.")
     void version() {
-        String version = CommandLine.class.getPackage().getImplementationVersion();
-        terminal.out().println("mqtt-dq " + (version == null ? "(development build)" : version));
+        terminal.out().println("mqtt-dq " + BuildInfo.CURRENT.describe());
     }
 
     @Command(name = "generate-completion", description = "Print a completion script for bash and zsh.")

@@ -3,6 +3,7 @@ package dev.mqttdq.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mqttdq.version.BuildInfo;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.ObjectProvider;
@@ -38,10 +39,20 @@ class InfoTest {
     }
 
     @Test
+    void metricHasTheVersionAndCommit() throws Exception {
+        assertThat(new Http(managementPort).get("/actuator/prometheus").body().lines())
+                .contains("mqtt_dq_build_info{commit=\"%s\",version=\"%s\"} 1"
+                        .formatted(
+                                BuildInfo.CURRENT.commit(),
+                                info.at("/build/version").asString()));
+    }
+
+    @Test
     void tellsTheCommitWhereThereIsARepository() {
         GitProperties git = commit.getIfAvailable();
         assumeTrue(git != null && git.getCommitId() != null, "built outside a repository");
 
         assertThat(info.at("/git/commit/id").asString()).isEqualTo(git.getShortCommitId());
+        assertThat(BuildInfo.CURRENT.commit()).startsWith(git.getShortCommitId());
     }
 }

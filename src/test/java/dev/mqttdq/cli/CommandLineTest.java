@@ -232,7 +232,7 @@ class CommandLineTest {
         out.reset();
 
         assertThat(run("version")).isEqualTo(CommandLine.OK);
-        assertThat(text(out)).matches("mqtt-dq \\S.*\n");
+        assertThat(text(out)).matches("mqtt-dq \\S+ \\(commit \\S+\\)\n");
         assertThat(text(err)).isEmpty();
     }
 

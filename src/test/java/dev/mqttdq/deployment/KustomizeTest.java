@@ -52,7 +52,7 @@ class KustomizeTest {
         Object set = at(render(EXAMPLE), "StatefulSet/mqtt-dq", "spec");
         Object container = at(set, "template", "spec", "containers", 0);
 
-        assertThat(at(container, "image")).isEqualTo("registry.example.com/mqtt-dq:0.1.0");
+        assertThat(at(container, "image")).isEqualTo("registry.example.com/mqtt-dq:" + VersionTest.projectVersion());
         assertThat(at(container, "resources", "limits", "memory")).isEqualTo("1Gi");
         assertThat(at(container, "securityContext", "readOnlyRootFilesystem")).isEqualTo(true);
         assertThat(at(set, "volumeClaimTemplates", 0, "spec", "resources", "requests", "storage"))

@@ -45,7 +45,7 @@ class PackagedJarIT {
     }
 
     @Test
-    void followsItsConfigMapFindsTheOthersBehindItsServiceAndAsksItsStatefulSetWhetherToDrain() {
+    void followsItsConfigMapFindsTheOthersBehindItsServiceAndAsksItsStatefulSetWhetherToDrain() throws IOException {
         int absent = Ports.free();
         api.start().serve(absent).scale(1);
         api.put("mqtt-dq.remotes.far.server: \"127.0.0.1:2\"");
@@ -55,6 +55,7 @@ class PackagedJarIT {
                 .env("HOSTNAME", "mqtt-dq-1")
                 .start()
                 .awaitReady()) {
+            assertThat(service.log()).contains("mqtt-dq " + VersionTest.projectVersion() + " (commit ");
             await().atMost(SOON)
                     .until(() -> service.json("/status")
                             .at("/cluster/failed_nodes/0/node")

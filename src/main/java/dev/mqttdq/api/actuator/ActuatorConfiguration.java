@@ -14,7 +14,10 @@ import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueStats;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.listener.QueueListener;
+import dev.mqttdq.version.BuildInfo;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -176,6 +179,15 @@ public class ActuatorConfiguration {
             info.withDetail(
                     "config", Map.of("generation", state.generation(), "source", state.source(), "since", since));
         };
+    }
+
+    /** Micrometer turns the suffix ".info" into "_info"; it would strip a literal "_info". */
+    @Bean
+    static MeterBinder buildInfoMeter() {
+        return registry -> Gauge.builder("mqtt_dq_build.info", () -> 1)
+                .description("Version and commit of this instance")
+                .tags("version", BuildInfo.CURRENT.version(), "commit", BuildInfo.CURRENT.commit())
+                .register(registry);
     }
 
     @Bean

@@ -14,6 +14,7 @@ import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.store.OrphanQueue;
+import dev.mqttdq.version.BuildInfo;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Locale;
@@ -85,6 +86,7 @@ public class BridgesController {
         ObjectNode overview = PluginApi.object()
                 .set("cluster", PluginApi.cluster(view))
                 .put("uptime_seconds", view.uptimeSeconds())
+                .putPOJO("build", BuildInfo.CURRENT)
                 .set("config", config);
         return paging.put(overview, "bridges", view.bridges(), BridgeSnapshot::name, bridge -> bridge, false)
                 .putPOJO("orphans", orphans);

@@ -5,6 +5,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.version.BuildInfo;
 import jakarta.annotation.PreDestroy;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +38,7 @@ class StartReport {
         Configuration configuration = state.configuration();
         log.info(
                 "mqtt-dq {} on Java {}, process {}: configuration from {}, messages in {}",
-                environment.getProperty("spring.application.version", "(development build)"),
+                BuildInfo.CURRENT.describe(),
                 Runtime.version().feature(),
                 ProcessHandle.current().pid(),
                 state.source(),

@@ -1,0 +1,41 @@
+package dev.mqttdq.version;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Properties;
+
+/**
+ * Identifies a build. It reads the files behind {@code /actuator/info} itself, because commands run without Spring.
+ *
+ * @param version the version in {@code pom.xml}, or {@code development} if Maven did not build the classes
+ * @param commit the abbreviated Git commit, with {@code -dirty} if files were changed, or {@code unknown} for a source archive
+ */
+public record BuildInfo(String version, String commit) {
+
+    public static final BuildInfo CURRENT = of(load("/META-INF/build-info.properties"), load("/git.properties"));
+
+    static BuildInfo of(Properties build, Properties git) {
+        String commit = git.getProperty("git.commit.id.abbrev", "unknown");
+        return new BuildInfo(
+                build.getProperty("build.version", "development"),
+                Boolean.parseBoolean(git.getProperty("git.dirty")) ? commit + "-dirty" : commit);
+    }
+
+    private static Properties load(String resource) {
+        Properties properties = new Properties();
+        try (InputStream in = BuildInfo.class.getResourceAsStream(resource)) {
+            if (in != null) {
+                properties.load(in);
+            }
+            return properties;
+        } catch (IOException e) {
+            throw new UncheckedIOException("Cannot read " + resource, e);
+        }
+    }
+
+    /** For example {@code 0.3.0 (commit 423ecbb)}. */
+    public String describe() {
+        return version + " (commit " + commit + ")";
+    }
+}
