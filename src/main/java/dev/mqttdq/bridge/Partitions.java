@@ -36,6 +36,9 @@ final class Partitions {
     /** First that which new messages go to, then the earlier ones, of these the oldest first. */
     private final List<Generation> generations = new ArrayList<>();
 
+    /** Held while files are closed or deleted. A separate lock keeps the status available while a volume hangs. */
+    private final Object closing = new Object();
+
     private final DeadLetters deadLetters;
 
     private final LogStore logs;
@@ -153,10 +156,15 @@ final class Partitions {
      *
      * @throws StorageException where something of it stays
      */
-    synchronized void retireSurplus() {
-        Generation empty = generations.remove(1);
+    void retireSurplus() {
+        synchronized (closing) {
+        Generation empty;
+        synchronized (this) {
+            empty = generations.remove(1);
+        }
         empty.queues.forEach(PartitionQueue::close);
         empty.ids.forEach(logs::delete);
+        }
     }
 
     /** The present generation, then the earlier ones. */
@@ -188,9 +196,15 @@ final class Partitions {
         deadLetters.reconfigure(settings.queue().deadLetterBytes());
     }
 
-    synchronized void close() {
-        all().forEach(PartitionQueue::close);
+    void close() {
+        synchronized (closing) {
+        List<PartitionQueue> open;
+        synchronized (this) {
+            open = all().toList();
+        }
+        open.forEach(PartitionQueue::close);
         deadLetters.close();
+}
     }
 
     private Stream<PartitionQueue> all() {

@@ -85,8 +85,14 @@ final class LogPartitionQueue implements PartitionQueue {
 
     /** Done when the first attempt to open the directory is over; fails only where somebody else has it. */
     CompletableFuture<PartitionQueue> start() {
-        context.threads().execute(this::run);
+        schedule();
         return opened;
+    }
+
+    /** Waiting for a thread counts as a stall too, because hung partitions can occupy all threads of the volume. */
+    private void schedule() {
+        context.stalls().progress();
+        context.threads().execute(this::run);
     }
 
     @Override
@@ -170,7 +176,8 @@ final class LogPartitionQueue implements PartitionQueue {
 
     @Override
     public PartitionSnapshot snapshot() {
-        return snapshot;
+        PartitionSnapshot last = snapshot;
+        return !last.broken() && context.stalls().isStalled() ? last.brokenBy(StallWatch.PROBLEM) : last;
     }
 
     @Override
@@ -203,6 +210,7 @@ final class LogPartitionQueue implements PartitionQueue {
         takeThread();
         try {
             while (!closing || !finish()) {
+                context.stalls().progress();
                 long wait = waitNanos();
                 long linger = context.threads().hasSpareThreads() ? LINGER : 0;
                 if (!hear(Math.min(wait, linger)) && wait > linger && rests(wait - linger)) {
@@ -212,7 +220,7 @@ final class LogPartitionQueue implements PartitionQueue {
                 if (context.threads().isSaturated()) {
                     // A busy partition must not starve those that wait for a thread.
                     leaveThread(false);
-                    context.threads().execute(this::run);
+                    schedule();
                     return;
                 }
             }
@@ -222,6 +230,7 @@ final class LogPartitionQueue implements PartitionQueue {
             throw e;
         }
         thread = null;
+        context.stalls().idle();
         finished.complete(null);
     }
 
@@ -244,6 +253,7 @@ final class LogPartitionQueue implements PartitionQueue {
         taken.setName(id.bridge() + "-store-" + id.index());
         MDC.put("bridge", id.bridge());
         thread = taken;
+        context.stalls().progress();
         if (alarm != null) {
             alarm.cancel(false);
         }
@@ -253,7 +263,8 @@ final class LogPartitionQueue implements PartitionQueue {
     private boolean rests(long nanos) {
         leaveThread(true);
         alarm = context.threads().schedule(() -> inbox.complete(() -> {}), nanos);
-        if (inbox.rest(() -> context.threads().execute(this::run))) {
+        context.stalls().idle();
+        if (inbox.rest(this::schedule)) {
             return true;
         }
         takeThread();
@@ -289,11 +300,11 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     private <T> T callWithHeap(Supplier<T> action) {
-        context.heap().acquireUninterruptibly();
+        HeapPermits.Permit permit = context.heap().acquire(context.volume(), id.bridge());
         try {
             return action.get();
         } finally {
-            context.heap().release();
+            context.heap().release(permit);
         }
     }
 
@@ -376,7 +387,8 @@ final class LogPartitionQueue implements PartitionQueue {
         List<Append> group = nextGroup(Math.min(GROUP_BYTES, open.log().maxBatchBytes()));
         boolean large = group.stream().mapToLong(Append::bound).sum() > LARGE_GROUP_BYTES;
         CompletableFuture<Void> written = large ? callWithHeap(() -> open.append(group)) : open.append(group);
-        return written.thenRun(() -> {
+        context.stalls().appendStarted();
+        return written.whenComplete((done, failure) -> context.stalls().appendEnded()).thenRun(() -> {
             // A notified listener must find its message in the snapshot.
             publish();
             for (Append stored : group) {

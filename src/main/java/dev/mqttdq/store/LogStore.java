@@ -18,6 +18,11 @@ public interface LogStore {
     /** Deletes a closed log if it exists. An interrupted deletion never brings back a settled message. */
     void delete(LogId id);
 
+    /** Equal for logs that share a device, and so are likely to hang together. Does not throw; the log need not exist. */
+    default String volume(LogId id) {
+        return "";
+    }
+
     /** Whether {@link #open} waits for the network, and bounds its own memory use. */
     default boolean isRemote() {
         return false;

@@ -35,6 +35,7 @@ final class PartitionContent {
     private final HandedOutMessages handOut;
     private final LimitKeeper limits;
     private final InstantSource clock;
+    private final StallWatch stalls;
     private PartitionSettings settings;
     /** Whether the keys and priorities of all messages are known, as far as they matter. */
     private boolean indexed;
@@ -55,6 +56,7 @@ final class PartitionContent {
         this.handOut = new HandedOutMessages(settled);
         this.settings = settings;
         this.clock = context.clock();
+        this.stalls = context.stalls();
         this.limits = new LimitKeeper(this, clock, settings.limits());
     }
 
@@ -77,7 +79,10 @@ final class PartitionContent {
         keys = keyed ? new KeyIndex() : null;
         handOut.startOver();
         tagger = keyed || settings.priority() != null ? new Tagger(settings, keys) : null;
-        log.readTags(tagger, this::index);
+        log.readTags(tagger, tag -> {
+ stalls.progress();
+ index(tag);
+ });
         indexed = true;
     }
 
@@ -371,6 +376,7 @@ final class PartitionContent {
     /** An unsettled record; null if it was lost, or if the log repaired itself and must be read again. */
     private @Nullable StoredRecord record(long offset) {
         PartitionLog.Read read = log.read(offset);
+        stalls.progress();
         if (read instanceof PartitionLog.Lost lost && lost.from() < lost.to()) {
             lose(lost.from(), lost.to());
         }

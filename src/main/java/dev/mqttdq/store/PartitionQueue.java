@@ -139,7 +139,7 @@ public interface PartitionQueue extends AutoCloseable {
      */
     CompletableFuture<Integer> delete(List<Long> offsets);
 
-    /** The state as of the last completed step; never blocks. */
+    /** The state as of the last completed step, and broken while a step hangs; never blocks. */
     PartitionSnapshot snapshot();
 
     /**

@@ -1,5 +1,8 @@
 package dev.mqttdq.store;
 
+import java.util.concurrent.Executor;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
 import dev.mqttdq.config.MemoryBudget;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
@@ -7,15 +10,17 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 
-/** Opens partitions on the logs of any engine. All partitions of a process share its threads and heap permits. Thread-safe. */
+/** Opens partitions on the logs of any engine. The partitions of a volume share threads, so a hung volume blocks no other. Thread-safe. */
 public final class PartitionQueues {
 
     private final InstantSource clock;
     private final LongSupplier nanoTime;
     private final LogStore logs;
-    private final StoreThreads threads = new StoreThreads();
-    /** Partitions that may have a large message in memory, several times. */
-    private final Semaphore heap = new Semaphore(MemoryBudget.OF_PROCESS.largeRecordPermits(), true);
+    private final Map<String, StoreThreads> threadsByVolume = new ConcurrentHashMap<>();
+
+    /** Finding a log's volume is I/O, which an event loop that calls {@link #begin} must not wait for. */
+    private final Executor volumeLookups = StoreThreads.pool(2);
+    private final HeapPermits heap;
 
     /** What belongs to a partition as long as it lives. */
     record Context(
@@ -25,14 +30,17 @@ public final class PartitionQueues {
             QueueCounters counters,
             InstantSource clock,
             LongSupplier nanoTime,
+            String volume,
             StoreThreads threads,
-            Semaphore heap) {}
+            HeapPermits heap,
+            StallWatch stalls) {}
 
     /** @param clock the time base of message ages */
     public PartitionQueues(LogStore logs, InstantSource clock, LongSupplier nanoTime) {
         this.logs = logs;
         this.clock = clock;
         this.nanoTime = nanoTime;
+        heap = new HeapPermits(MemoryBudget.OF_PROCESS.largeRecordPermits(), nanoTime);
     }
 
     /**
@@ -62,8 +70,11 @@ public final class PartitionQueues {
      */
     public CompletableFuture<PartitionQueue> begin(
             LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters, boolean countFound) {
-        Context context = new Context(id, logs, log, counters, clock, nanoTime, threads, heap);
-        return new LogPartitionQueue(context, settings, countFound).start();
+        return CompletableFuture.supplyAsync(() -> logs.volume(log), volumeLookups).thenCompose(volume -> {
+            StoreThreads threads = threadsByVolume.computeIfAbsent(volume, any -> new StoreThreads());
+            Context context = new Context(id, logs, log, counters, clock, nanoTime, volume, threads, heap, new StallWatch(nanoTime));
+            return new LogPartitionQueue(context, settings, countFound).start();
+        });
     }
 
     /** The largest message that partitions take, with its topic and properties, in bytes. */

@@ -27,6 +27,10 @@ public record PartitionSnapshot(
         @Nullable String problem,
         boolean broken) {
 
+    PartitionSnapshot brokenBy(String cause) {
+        return new PartitionSnapshot(buffered, handedOut, messages, inflight, bytesOnDisk, liveBytes, oldestArrivalMillis, cause, true);
+    }
+
     public static PartitionSnapshot empty(@Nullable String problem, boolean broken) {
         return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, problem, broken);
     }

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The bounded pool that all partitions share. A partition runs on one thread at a time. The threads are never interrupted, because
+ * The bounded pool that the partitions of one volume share. A partition runs on one thread at a time. The threads are never interrupted, because
  * an interrupt closes the file that is being written; idle ones exit. Thread-safe.
  */
 final class StoreThreads {
@@ -19,15 +19,21 @@ final class StoreThreads {
     private static final long KEEP_ALIVE_SECONDS = 5;
 
     /** Its queue holds each partition at most once. */
-    private final ThreadPoolExecutor pool = new ThreadPoolExecutor(
-            THREADS, THREADS, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), StoreThreads::thread);
+    private final ThreadPoolExecutor pool = pool(THREADS);
 
     private final ScheduledThreadPoolExecutor timers = new ScheduledThreadPoolExecutor(1, StoreThreads::thread);
     private final AtomicInteger active = new AtomicInteger();
 
     StoreThreads() {
-        pool.allowCoreThreadTimeOut(true);
         timers.setRemoveOnCancelPolicy(true);
+    }
+
+    /** A pool whose idle threads exit. Its callers bound the number of queued tasks. */
+    static ThreadPoolExecutor pool(int threads) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+            threads, threads, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), StoreThreads::thread);
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
     }
 
     private static Thread thread(Runnable task) {

@@ -1,5 +1,6 @@
 package dev.mqttdq.store.disk;
 
+import java.io.IOException;
 import dev.mqttdq.config.MemoryBudget;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.LogStore;
@@ -41,6 +42,20 @@ public final class DiskLogStore implements LogStore {
     @Override
     public PartitionLog open(LogId id, PartitionSettings settings, Executor owner) {
         return new DiskLog(new PartitionDirectory(directory(id), medium), settings, clock, inUse, openFiles);
+    }
+
+    @Override
+    public String volume(LogId id) {
+        Path path = directory(id);
+        while (path.getParent() != null && !Files.exists(path)) {
+            path = path.getParent();
+        }
+        try {
+            return String.valueOf(Files.getAttribute(path, "unix:dev"));
+        } catch (IOException | UnsupportedOperationException e) {
+            // Without device numbers, the drive is the best guess. Opening the log reports an I/O error.
+            return String.valueOf(path.getRoot());
+        }
     }
 
     @Override
