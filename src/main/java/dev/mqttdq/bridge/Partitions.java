@@ -158,12 +158,12 @@ final class Partitions {
      */
     void retireSurplus() {
         synchronized (closing) {
-        Generation empty;
-        synchronized (this) {
-            empty = generations.remove(1);
-        }
-        empty.queues.forEach(PartitionQueue::close);
-        empty.ids.forEach(logs::delete);
+            Generation empty;
+            synchronized (this) {
+                empty = generations.remove(1);
+            }
+            empty.queues.forEach(PartitionQueue::close);
+            empty.ids.forEach(logs::delete);
         }
     }
 
@@ -198,13 +198,13 @@ final class Partitions {
 
     void close() {
         synchronized (closing) {
-        List<PartitionQueue> open;
-        synchronized (this) {
-            open = all().toList();
+            List<PartitionQueue> open;
+            synchronized (this) {
+                open = all().toList();
+            }
+            open.forEach(PartitionQueue::close);
+            deadLetters.close();
         }
-        open.forEach(PartitionQueue::close);
-        deadLetters.close();
-}
     }
 
     private Stream<PartitionQueue> all() {

@@ -42,6 +42,11 @@ public record MemoryBudget(long heapBytes) {
         return (int) Math.max(2, heapBytes / (128 * MEGABYTE));
     }
 
+    /** How many gaps between delivered messages a partition may track for rejected topics; each takes about 72 bytes. */
+    public int settlementGaps() {
+        return (int) Math.min(500_000, Math.max(50_000, heapBytes / 16 / 72));
+    }
+
     /** How many active segment files may stay open; each has a write buffer and a page cache of about 1 MB. */
     public int openSegments() {
         return (int) Math.max(4, heapBytes / 8 / (2 * MEGABYTE));

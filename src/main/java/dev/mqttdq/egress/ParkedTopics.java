@@ -14,6 +14,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +28,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * The topics of a partition that wait for a retry or for {@code topic_interval_ms}, while other topics continue. Only offsets are kept;
  * the messages are read again, in order, when their topic resumes. Belongs to the connector's loop.
+ *
+ * <p>A long backlog is not kept even as offsets: its tail is {@linkplain PartitionQueue#defer deferred} to the store, and recalled once
+ * the parked messages of the topic are settled.
  */
 final class ParkedTopics {
 
     private static final int RESUMED_BATCH = 32;
+
+    /** With this many messages parked, a topic parks at most one batch and defers the rest. */
+    private static final int DEFER_BATCHES_FROM = 20_000;
+
+    /** With this many, it parks one message. That leaves room for the first messages of further topics. */
+    private static final int DEFER_ALL_FROM = 25_000;
+
+    private static final long NOT_DEFERRED = Long.MAX_VALUE;
 
     private final PartitionQueue queue;
     private final EventLoop loop;
@@ -44,6 +57,9 @@ final class ParkedTopics {
 
     /** Topics that resume as soon as there is memory for their messages. */
     private final Set<Parked> due = new LinkedHashSet<>();
+
+    /** Topics that have only deferred messages left. */
+    private final Set<Parked> recallable = new LinkedHashSet<>();
 
     private int parkedCount;
 
@@ -107,6 +123,10 @@ final class ParkedTopics {
         if (blocked != null) {
             memory.release(message.message().weight());
             blocked.add(message.offset(), message.message().weight());
+            // After an earlier recall, a message from before the deferred ones can arrive this late.
+            if (!blocked.waiting.isEmpty() && recallable.remove(blocked)) {
+                blocked.resume();
+            }
             return true;
         }
         long nanos = Math.max(attempts.wait(message.offset(), loop.nanoTime()), untilInterval(topic));
@@ -150,12 +170,43 @@ final class ParkedTopics {
         }
     }
 
+    boolean needsRecall() {
+        return !recallable.isEmpty();
+    }
+
+    /**
+     * Frees the topics that have only deferred messages left, and has the store hand those out again. No poll may be open.
+     *
+     * @param readAhead loses the messages of these topics, which must follow the deferred ones
+     */
+    void recall(Deque<StoredMessage> readAhead) {
+        Set<String> topics = new HashSet<>();
+        long from = NOT_DEFERRED;
+        for (Parked free : recallable) {
+            parked.remove(free.topic);
+            topics.add(free.topic);
+            from = Math.min(from, free.deferredFrom);
+        }
+        recallable.clear();
+        for (Iterator<StoredMessage> messages = readAhead.iterator(); messages.hasNext(); ) {
+            StoredMessage message = messages.next();
+            if (topics.contains(message.message().topic())) {
+                messages.remove();
+                memory.release(message.message().weight());
+                queue.defer(message.offset());
+                from = Math.min(from, message.offset());
+            }
+        }
+        queue.recall(from);
+    }
+
     /** Forgets all messages and ignores pending reads and timers. */
     void clear() {
         generation++;
         ready.clear();
         parked.clear();
         due.clear();
+        recallable.clear();
         parkedCount = 0;
         fetched = 0;
     }
@@ -175,6 +226,9 @@ final class ParkedTopics {
         /** Whether that is only because of the interval. */
         private boolean early;
 
+        /** All messages of the topic from this offset on are deferred. */
+        private long deferredFrom = NOT_DEFERRED;
+
         private int round;
         private int batch = 1;
 
@@ -183,10 +237,25 @@ final class ParkedTopics {
         }
 
         void add(long offset, int weight) {
+            if (offset >= deferredFrom) {
+                defer(offset);
+                return;
+            }
             if (waiting.put(offset, weight) == null) {
                 parkedCount++;
             }
             keepLast();
+            while ((parkedCount > DEFER_BATCHES_FROM && waiting.size() > RESUMED_BATCH)
+                    || (parkedCount > DEFER_ALL_FROM && waiting.size() > 1)) {
+                parkedCount--;
+                deferredFrom = waiting.pollLastEntry().getKey();
+                defer(deferredFrom);
+            }
+        }
+
+        private void defer(long offset) {
+            attempts.ended(offset);
+            queue.defer(offset);
         }
 
         private void keepLast() {
@@ -201,6 +270,7 @@ final class ParkedTopics {
         }
 
         void refused(long offset, int weight, Duration delay) {
+            recallable.remove(this);
             out.remove(offset);
             add(offset, weight);
             endRound();
@@ -261,7 +331,9 @@ final class ParkedTopics {
             }
             keepLast();
             long nanos = untilInterval(topic);
-            if (waiting.isEmpty()) {
+            if (waiting.isEmpty() && deferredFrom != NOT_DEFERRED) {
+                recallable.add(this);
+            } else if (waiting.isEmpty()) {
                 parked.remove(topic);
             } else if (nanos > 0) {
                 rest(Duration.ofNanos(nanos));

@@ -1,6 +1,7 @@
 package dev.mqttdq.egress;
 
 import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.MemoryBudget;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
 import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.loop.EventLoop;
@@ -31,8 +32,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionFeed {
 
-    /** Reading stops while this many messages are parked or skipped. */
+    /** Reading stops while this many messages are parked or skipped. Deferred messages do not count. */
     private static final int MAX_HELD_BACK = 50_000;
+
+    /** Reading also stops when delivered and deferred messages have alternated this often. */
+    private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps();
 
     private final PartitionQueue queue;
     private final EventLoop loop;
@@ -51,6 +55,7 @@ final class PartitionFeed {
 
     private int skipped;
     private boolean polling;
+    private boolean recalling;
     private int generation;
 
     /** @param wakeUp runs on the loop when there is something new to send */
@@ -75,9 +80,14 @@ final class PartitionFeed {
 
     /** Whether every message within reach is parked or skipped. */
     boolean isExhausted() {
-        int heldBack = parked.waiting() + skipped;
         PartitionSnapshot stored = queue.snapshot();
-        return !hasNext() && (heldBack >= MAX_HELD_BACK || stored.buffered() + stored.handedOut() <= heldBack);
+        long heldBack = parked.waiting() + skipped + stored.deferred();
+        return !hasNext() && !parked.needsRecall() && (isFull() || stored.buffered() + stored.handedOut() <= heldBack);
+    }
+
+    private boolean isFull() {
+        PartitionSnapshot stored = queue.snapshot();
+        return parked.waiting() + skipped >= MAX_HELD_BACK || (stored.deferred() > 0 && stored.gaps() >= MAX_GAPS);
     }
 
     /** Applies a changed {@code topic_interval_ms}. */
@@ -97,13 +107,30 @@ final class PartitionFeed {
     /** Reads ahead if less than a batch is ready and memory allows. */
     void replenish(int batch) {
         parked.fetchDue();
+        if (parked.needsRecall() && !recalling) {
+            beginRecall();
+        }
         long room = memory.available();
-        if (polling || room <= 0 || readAhead.size() >= batch || parked.waiting() + skipped >= MAX_HELD_BACK) {
+        if (polling || recalling || room <= 0 || readAhead.size() >= batch || isFull()) {
             return;
         }
         polling = true;
         int requested = generation;
         queue.poll(batch, room, messages -> loop.execute(() -> polled(requested, messages)));
+    }
+
+    /** No poll may be open during a recall, or its answer could overtake the recalled messages of a topic. */
+    private void beginRecall() {
+        recalling = true;
+        int requested = generation;
+        queue.withdrawPoll(() -> loop.execute(() -> {
+            if (requested == generation) {
+                polling = false;
+                recalling = false;
+                parked.recall(readAhead);
+                wakeUp.run();
+            }
+        }));
     }
 
     private void polled(int requested, List<StoredMessage> messages) {
@@ -233,6 +260,7 @@ final class PartitionFeed {
         readAhead.clear();
         skipped = 0;
         polling = false;
+        recalling = false;
         deadLettering.values().forEach(memory::add);
         queue.rewind(Set.copyOf(deadLettering.keySet()));
     }

@@ -34,6 +34,10 @@ final class HandedOutMessages {
     /** The offsets of all that wait before {@link #nextOffset}. */
     private final OffsetSet behind = new OffsetSet();
 
+    /** Not due until they are recalled. */
+    private final OffsetSet deferred = new OffsetSet();
+
+    private long deferredCount;
     private long nextOffset;
     private boolean retriedNext;
 
@@ -208,6 +212,32 @@ final class HandedOutMessages {
         }
     }
 
+    /** Keeps a released message without a priority from being due. */
+    void defer(long offset) {
+        if (released.remove(offset)) {
+            deferred.add(offset);
+            deferredCount++;
+        }
+    }
+
+    void recall(long from) {
+        deferredCount -= deferred.moveTail(from, released);
+    }
+
+    long deferred() {
+        return deferredCount;
+    }
+
+    /** The messages of {@code [from, to)} have been settled. */
+    void forgetDeferred(long from, long to) {
+        for (long offset = from; offset < to && deferredCount > 0; offset++) {
+            if (deferred.remove(offset)) {
+                behind.remove(offset);
+                deferredCount--;
+            }
+        }
+    }
+
     /** Makes all that are handed out due again but some. */
     void rewind(Set<Long> kept) {
         held.keySet().retainAll(kept);
@@ -221,6 +251,8 @@ final class HandedOutMessages {
         passed.clear();
         heldBack.clear();
         behind.clear();
+        deferred.clear();
+        deferredCount = 0;
         nextOffset = settled.low();
     }
 }

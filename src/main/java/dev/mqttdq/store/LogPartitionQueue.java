@@ -137,6 +137,24 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     @Override
+    public void defer(long offset) {
+        inbox.offerWithoutHaste(() -> ifOpen(open -> open.defer(offset)));
+    }
+
+    @Override
+    public void recall(long from) {
+        inbox.offer(() -> ifOpen(open -> open.recall(from)));
+    }
+
+    @Override
+    public void withdrawPoll(Runnable withdrawn) {
+        inbox.offer(() -> {
+            polled = null;
+            tell(withdrawn);
+        });
+    }
+
+    @Override
     public void rewind(Set<Long> kept) {
         inbox.offer(() -> {
             polled = null;
@@ -388,17 +406,18 @@ final class LogPartitionQueue implements PartitionQueue {
         boolean large = group.stream().mapToLong(Append::bound).sum() > LARGE_GROUP_BYTES;
         CompletableFuture<Void> written = large ? callWithHeap(() -> open.append(group)) : open.append(group);
         context.stalls().appendStarted();
-        return written.whenComplete((done, failure) -> context.stalls().appendEnded()).thenRun(() -> {
-            // A notified listener must find its message in the snapshot.
-            publish();
-            for (Append stored : group) {
-                appends.remove();
-                tell(stored.listener()::stored);
-            }
-            if (open.isOverflowing()) {
-                withHeap(() -> dropOverflow(open));
-            }
-        });
+        return written.whenComplete((done, failure) -> context.stalls().appendEnded())
+                .thenRun(() -> {
+                    // A notified listener must find its message in the snapshot.
+                    publish();
+                    for (Append stored : group) {
+                        appends.remove();
+                        tell(stored.listener()::stored);
+                    }
+                    if (open.isOverflowing()) {
+                        withHeap(() -> dropOverflow(open));
+                    }
+                });
     }
 
     private List<Append> nextGroup(long maxBytes) {

@@ -22,6 +22,27 @@ final class OffsetSet {
                 chunks.computeIfAbsent(chunk, any -> new BitSet()).or(bits));
     }
 
+    /** Moves all numbers from this one on to another set, and returns how many. */
+    long moveTail(long from, OffsetSet target) {
+        long moved = 0;
+        Map<Long, BitSet> tail = chunks.tailMap(from >> CHUNK_BITS);
+        for (Map.Entry<Long, BitSet> chunk : tail.entrySet()) {
+            BitSet bits = (BitSet) chunk.getValue().clone();
+            if (chunk.getKey() == from >> CHUNK_BITS) {
+                bits.clear(0, (int) from & MASK);
+            }
+            if (!bits.isEmpty()) {
+                chunk.getValue().andNot(bits);
+                target.chunks
+                        .computeIfAbsent(chunk.getKey(), any -> new BitSet())
+                        .or(bits);
+                moved += bits.cardinality();
+            }
+        }
+        tail.values().removeIf(BitSet::isEmpty);
+        return moved;
+    }
+
     /** Returns whether it was there. */
     boolean remove(long number) {
         BitSet bits = chunks.get(number >> CHUNK_BITS);

@@ -80,9 +80,9 @@ final class PartitionContent {
         handOut.startOver();
         tagger = keyed || settings.priority() != null ? new Tagger(settings, keys) : null;
         log.readTags(tagger, tag -> {
- stalls.progress();
- index(tag);
- });
+            stalls.progress();
+            index(tag);
+        });
         indexed = true;
     }
 
@@ -343,6 +343,19 @@ final class PartitionContent {
         }
     }
 
+    void defer(long offset) {
+        release(offset, false);
+        handOut.defer(offset);
+    }
+
+    void recall(long from) {
+        handOut.recall(from);
+    }
+
+    long deferred() {
+        return handOut.deferred();
+    }
+
     /** Makes all that is handed out due again, but for some and for what is outdated. */
     void rewind(Set<Long> kept) {
         handOut.superseded().forEach(offset -> settle(offset, Settlement.dropped(DropReason.REPLACED)));
@@ -399,6 +412,7 @@ final class PartitionContent {
     private void lose(long from, long to) {
         long lost = log.lose(from, to);
         int gone = handOut.end(from, to);
+        handOut.forgetDeferred(from, to);
         limits.ended(from, to);
 
         unrecorded.add(Settlement.dropped(DropReason.CORRUPT), gone, lost - gone);
@@ -407,6 +421,7 @@ final class PartitionContent {
     private void end(long offset, int bytes) {
 
         limits.ended(offset, offset + 1);
+        handOut.forgetDeferred(offset, offset + 1);
         log.settle(offset, bytes);
         if (keys != null) {
             keys.forget(settled, left().messages());

@@ -116,6 +116,18 @@ public interface PartitionQueue extends AutoCloseable {
      */
     void retry(long offset);
 
+    /**
+     * Takes back a bridge's message as {@link #release} does, but does not hand it out before a {@link #recall} or {@link #rewind}.
+     * It takes about two bits of memory meanwhile, and limits and deletion apply to it as to any queued message.
+     */
+    void defer(long offset);
+
+    /** Makes the deferred messages from this offset on due again, in their places. */
+    void recall(long from);
+
+    /** Withdraws the open poll, if any. The callback runs after the listener of every poll that was answered before. */
+    void withdrawPoll(Runnable withdrawn);
+
     /** Makes all messages that are handed out and unsettled due again, in order, before all others. */
     default void rewind() {
         rewind(Set.of());

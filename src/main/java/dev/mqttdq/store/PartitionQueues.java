@@ -1,13 +1,12 @@
 package dev.mqttdq.store;
 
-import java.util.concurrent.Executor;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Map;
 import dev.mqttdq.config.MemoryBudget;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /** Opens partitions on the logs of any engine. The partitions of a volume share threads, so a hung volume blocks no other. Thread-safe. */
@@ -20,6 +19,7 @@ public final class PartitionQueues {
 
     /** Finding a log's volume is I/O, which an event loop that calls {@link #begin} must not wait for. */
     private final Executor volumeLookups = StoreThreads.pool(2);
+
     private final HeapPermits heap;
 
     /** What belongs to a partition as long as it lives. */
@@ -70,11 +70,13 @@ public final class PartitionQueues {
      */
     public CompletableFuture<PartitionQueue> begin(
             LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters, boolean countFound) {
-        return CompletableFuture.supplyAsync(() -> logs.volume(log), volumeLookups).thenCompose(volume -> {
-            StoreThreads threads = threadsByVolume.computeIfAbsent(volume, any -> new StoreThreads());
-            Context context = new Context(id, logs, log, counters, clock, nanoTime, volume, threads, heap, new StallWatch(nanoTime));
-            return new LogPartitionQueue(context, settings, countFound).start();
-        });
+        return CompletableFuture.supplyAsync(() -> logs.volume(log), volumeLookups)
+                .thenCompose(volume -> {
+                    StoreThreads threads = threadsByVolume.computeIfAbsent(volume, any -> new StoreThreads());
+                    Context context = new Context(
+                            id, logs, log, counters, clock, nanoTime, volume, threads, heap, new StallWatch(nanoTime));
+                    return new LogPartitionQueue(context, settings, countFound).start();
+                });
     }
 
     /** The largest message that partitions take, with its topic and properties, in bytes. */

@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param handedOut messages handed out whose end is not yet recorded on disk
  * @param messages messages that have not ended
  * @param inflight messages handed out that have not ended
+ * @param deferred those of {@code buffered} that are {@linkplain PartitionQueue#defer deferred}
+ * @param gaps runs of unsettled messages between settled ones; each takes memory, and space in every checkpoint
  * @param bytesOnDisk bytes of all files of the partition
  * @param liveBytes bytes of records that have not ended
  * @param oldestArrivalMillis arrival of the oldest message without an end, in milliseconds since the epoch; 0 for none
@@ -21,6 +23,8 @@ public record PartitionSnapshot(
         long handedOut,
         long messages,
         long inflight,
+        long deferred,
+        int gaps,
         long bytesOnDisk,
         long liveBytes,
         long oldestArrivalMillis,
@@ -28,10 +32,21 @@ public record PartitionSnapshot(
         boolean broken) {
 
     PartitionSnapshot brokenBy(String cause) {
-        return new PartitionSnapshot(buffered, handedOut, messages, inflight, bytesOnDisk, liveBytes, oldestArrivalMillis, cause, true);
+        return new PartitionSnapshot(
+                buffered,
+                handedOut,
+                messages,
+                inflight,
+                deferred,
+                gaps,
+                bytesOnDisk,
+                liveBytes,
+                oldestArrivalMillis,
+                cause,
+                true);
     }
 
     public static PartitionSnapshot empty(@Nullable String problem, boolean broken) {
-        return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, problem, broken);
+        return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, 0, 0, problem, broken);
     }
 }

@@ -113,6 +113,8 @@ final class PartitionStore {
                 content.handedOut() + unrecorded.handedOut(),
                 left.messages(),
                 content.handedOut(),
+                content.deferred(),
+                log.settled().gaps(),
                 log.storedBytes(),
                 left.bytes(),
                 content.oldestArrivalMillis(),

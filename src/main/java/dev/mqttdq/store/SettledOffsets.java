@@ -96,6 +96,11 @@ public final class SettledOffsets {
         }
     }
 
+    /** The number of runs of unsettled offsets that have settled ones behind them. */
+    int gaps() {
+        return ranges.size();
+    }
+
     /** How long {@link #encode} makes it. */
     int encodedBytes() {
         return HEADER_BYTES + ranges.size() * RANGE_BYTES;

@@ -12,8 +12,8 @@ final class StallWatch {
     /** Well above the pauses of a busy SD card. */
     private static final Duration LIMIT = Duration.ofSeconds(15);
 
-    static final String PROBLEM = "the storage has not responded for over " + LIMIT.toSeconds()
-            + " s; check the volume or the Kafka cluster";
+    static final String PROBLEM =
+            "the storage has not responded for over " + LIMIT.toSeconds() + " s; check the volume or the Kafka cluster";
 
     private static final long NEVER = Long.MIN_VALUE;
 

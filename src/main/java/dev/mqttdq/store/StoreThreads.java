@@ -31,7 +31,12 @@ final class StoreThreads {
     /** A pool whose idle threads exit. Its callers bound the number of queued tasks. */
     static ThreadPoolExecutor pool(int threads) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
-            threads, threads, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), StoreThreads::thread);
+                threads,
+                threads,
+                KEEP_ALIVE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                StoreThreads::thread);
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }

@@ -16,7 +16,6 @@ import dev.mqttdq.testkit.MemoryQueue;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -263,24 +262,21 @@ class PartitionFeedTest {
     }
 
     @Test
-    void readsNoMoreWhenTooManyWaitBehindARefusedMessage() {
+    void readsNoMoreWhenTooManyTopicsAreRefused() {
         int bound = 50_000;
-        append("a");
-        take(1);
-        refuse("0a", NEVER);
-        String[] many = new String[bound + 1000];
-        Arrays.fill(many, "a");
-        append(many);
-
         int large = 500;
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
-            assertNothingToSend(large);
-            return onLoop(feed::backlog) >= bound;
-        });
+        append(topics(bound + 4 * large));
 
-        for (int i = 0; i < 10; i++) {
-            assertNothingToSend(large);
-        }
+        await().atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(1))
+                .until(() -> onLoop(() -> {
+                    feed.replenish(large);
+                    for (StoredMessage message = feed.next(); message != null; message = feed.next()) {
+                        feed.retryLater(delivery(message), NEVER);
+                    }
+                    return feed.isExhausted();
+                }));
+
         assertThat(queue.handedOut().size()).isBetween(bound, bound + 2 * large);
     }
 

@@ -42,6 +42,7 @@ public final class MemoryQueue implements PartitionQueue {
     /** By turns with what was never handed out. */
     private final Set<Long> retried = new LinkedHashSet<>();
 
+    private final TreeSet<Long> deferred = new TreeSet<>();
     private final TreeSet<Long> handedOut = new TreeSet<>();
     private final Map<Long, Settlement> settled = new TreeMap<>();
     private final List<Integer> asked = new ArrayList<>();
@@ -327,6 +328,25 @@ public final class MemoryQueue implements PartitionQueue {
         answer();
     }
 
+    @Override
+    public synchronized void defer(long offset) {
+        takeBack(offset);
+        deferred.add(offset);
+    }
+
+    @Override
+    public synchronized void recall(long from) {
+        due.addAll(deferred.tailSet(from));
+        deferred.tailSet(from).clear();
+        answer();
+    }
+
+    @Override
+    public synchronized void withdrawPoll(Runnable withdrawn) {
+        open = null;
+        tell(withdrawn);
+    }
+
     private void takeBack(long offset) {
         if (!handedOut.remove(offset)) {
             throw new AssertionError(offset + " is given back and not handed out");
@@ -336,6 +356,7 @@ public final class MemoryQueue implements PartitionQueue {
     @Override
     public synchronized void rewind(Set<Long> kept) {
         open = null;
+        recall(0);
         due.addAll(handedOut);
         due.removeAll(kept);
         handedOut.retainAll(kept);
@@ -343,9 +364,10 @@ public final class MemoryQueue implements PartitionQueue {
 
     @Override
     public synchronized PartitionSnapshot snapshot() {
-        long buffered = due().size();
+        long buffered = due().size() + deferred.size();
         long inflight = handedOut.size();
-        return new PartitionSnapshot(buffered, inflight, buffered + inflight, inflight, 0, 0, 0, null, false);
+        return new PartitionSnapshot(
+                buffered, inflight, buffered + inflight, inflight, deferred.size(), 0, 0, 0, 0, null, false);
     }
 
     @Override

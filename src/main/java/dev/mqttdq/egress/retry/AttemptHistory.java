@@ -81,6 +81,10 @@ public final class AttemptHistory {
     /** Notes what the partition hands out, which is in order: what it passes over has ended. */
     public void read(List<StoredMessage> messages) {
         for (StoredMessage message : messages) {
+            if (message.offset() < readUpTo) {
+                // A recalled message, which says nothing about its neighbours.
+                continue;
+            }
             if (!pasts.isEmpty()) {
                 pasts.subMap(readUpTo, message.offset()).clear();
                 suspects.subSet(readUpTo, message.offset()).clear();

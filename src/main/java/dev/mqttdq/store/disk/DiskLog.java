@@ -30,6 +30,9 @@ final class DiskLog implements PartitionLog {
     /** Bounds one compaction step, during which appends wait. */
     private static final long COMPACTED_BYTES = 8L * 1024 * 1024;
 
+    /** A plain bridge is compacted once its settled records take the space of this many segments. */
+    private static final int PINNED_SEGMENTS = 2;
+
     private final PartitionDirectory directory;
     private final InstantSource clock;
     private final OpenFileBudget openFiles;
@@ -192,10 +195,14 @@ final class DiskLog implements PartitionLog {
         return checkpointedEnd < segments.endOffset();
     }
 
-    /** A plain bridge settles almost in order, so deleting whole segments is enough. */
+    /** A plain bridge settles almost in order, so deleting whole segments is enough, unless a rejected topic pins many. */
     @Override
     public boolean isReclaimDue() {
-        return compactionDue && settings.use() != PartitionSettings.Use.BRIDGE;
+        if (settings.use() != PartitionSettings.Use.BRIDGE) {
+            return compactionDue;
+        }
+        Totals totals = segments.totals();
+        return compactionDue && totals.fileBytes() - totals.diskShare() > PINNED_SEGMENTS * segmentBytes();
     }
 
     @Override

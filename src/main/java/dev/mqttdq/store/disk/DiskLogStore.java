@@ -1,11 +1,11 @@
 package dev.mqttdq.store.disk;
 
-import java.io.IOException;
 import dev.mqttdq.config.MemoryBudget;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.LogStore;
 import dev.mqttdq.store.PartitionLog;
 import dev.mqttdq.store.PartitionSettings;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
