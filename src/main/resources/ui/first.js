@@ -167,6 +167,7 @@ java -jar mqtt-dq.jar --config=bridges.conf`}</pre>
 bridges {
   to-cloud {
     remote = cloud
+    proto_ver = v5
     filter_topic = "devices/#"
     remote_topic = "\${topic}"
   }
