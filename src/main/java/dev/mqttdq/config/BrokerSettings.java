@@ -30,9 +30,8 @@ import org.springframework.boot.context.properties.bind.Name;
  *     {@code source} opens one more.
  * @param link Failover, reconnects and bandwidth.
  * @param protocol MQTT version for subscribing: {@code v5}, {@code v4} (3.1.1, which loses the retain flag and properties), or
- *     {@code auto} to try 5 and fall back to 3.1.1. This and the following settings apply to bridges with this broker as their
- *     {@code source}, and to message queues.
- * @param keepalive MQTT keep-alive in seconds; 0 disables it.
+ *     {@code auto} to try 5 and fall back to 3.1.1.
+ * @param keepalive MQTT keep-alive for subscribing, in seconds; 0 disables it.
  * @param clientidPrefix Client ID prefix for subscribing. At a remote it is followed by the remote's and the bridge's name, and
  *     must be unique per site. After a change, the old session is drained and ended. Empty selects the default.
  * @param sessionExpiry Seconds for which the broker keeps the session and its messages while this service is disconnected. 0 uses

@@ -24,7 +24,7 @@ import tools.jackson.databind.json.JsonMapper;
 final class ConfigurationDocuments {
 
     private static final Pattern BLOCK =
-            Pattern.compile("(<!-- fields: ([\\w.]+) -->\n).*?(<!-- /fields -->)", Pattern.DOTALL);
+            Pattern.compile("(<!-- fields: ([\\w./]+) -->\n).*?(<!-- /fields -->)", Pattern.DOTALL);
 
     private static final String TEMPLATE =
             "Whether subscribing with a topic filter creates a missing queue. A map enables this and holds the queue's settings.";
@@ -44,6 +44,22 @@ final class ConfigurationDocuments {
     /** Sections whose tables list only the differences from another section. */
     private static final Map<String, String> BASE_SECTIONS =
             Map.of("local", "remotes", "queues.auto_create.lastvalue", "queues.declare");
+
+    /** Settings that have a table of their own, by its marker. The table of their section lists the rest. */
+    static final Map<String, List<String>> SUBTABLES = Map.of(
+            "remotes/publishing",
+            List.of("connections", "fallback_servers", "max_bytes_per_second", "topic_aliases"),
+            "remotes/subscribing",
+            List.of(
+                    "proto_ver",
+                    "keepalive_s",
+                    "clientid_prefix",
+                    "session_expiry_s",
+                    "receive_maximum",
+                    "max_packet_size",
+                    "subscribe_qos",
+                    "retain_handling",
+                    "watch_drops"));
 
     private static final JsonMapper JSON =
             JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
@@ -120,7 +136,8 @@ final class ConfigurationDocuments {
                 .replaceAll(block -> Matcher.quoteReplacement(block.group(1) + table(block.group(2)) + block.group(3)));
     }
 
-    private static String table(String name) {
+    private static String table(String marker) {
+        String name = marker.split("/", 2)[0];
         StringBuilder table = new StringBuilder("| Setting | Type | Default | Description |\n|---|---|---|---|\n");
         if (name.equals("service")) {
             SERVICE.forEach(property -> table.append("| `mqtt-dq.%s` | %s | %s | %s |\n"
@@ -138,12 +155,26 @@ final class ConfigurationDocuments {
         if (section.itself() != null && section.fields().isEmpty()) {
             table.append(row("(value)", section.itself()));
         }
-        String base = BASE_SECTIONS.containsKey(name) ? table(BASE_SECTIONS.get(name)) : "";
+        List<String> base = BASE_SECTIONS.containsKey(name)
+                ? Objects.requireNonNull(sections().get(BASE_SECTIONS.get(name))).fields().entrySet().stream()
+                        .map(field -> row(code(field.getKey()), field.getValue()))
+                        .toList()
+                : List.of();
         section.fields().entrySet().stream()
+                .filter(field -> markerOf(name, field.getKey()).equals(marker))
                 .map(field -> row(code(field.getKey()), field.getValue()))
                 .filter(row -> !base.contains(row))
                 .forEach(table::append);
         return table.toString();
+    }
+
+    private static String markerOf(String section, String key) {
+        return SUBTABLES.entrySet().stream()
+                .filter(table -> table.getKey().startsWith(section + "/")
+                        && table.getValue().contains(key))
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .orElse(section);
     }
 
     private static String row(String name, Setting setting) {

@@ -26,6 +26,8 @@ class ConfigurationDocumentsTest {
         assertThat(ConfigurationDocuments.sections().keySet())
                 .filteredOn(section -> !section.equals("queues.auto_create.regular"))
                 .allSatisfy(section -> assertThat(page).contains("<!-- fields: " + section + " -->"));
+        assertThat(ConfigurationDocuments.SUBTABLES.keySet())
+                .allSatisfy(marker -> assertThat(page).contains("<!-- fields: " + marker + " -->"));
     }
 
     @Test
