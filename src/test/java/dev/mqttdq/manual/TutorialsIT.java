@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.UserShell;
 import java.io.IOException;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RequiresPrograms({"bash", "mosquitto", "mosquitto_pub", "mosquitto_sub"})
 class TutorialsIT {
 
-    private static final Pattern MQTT_PORT = Pattern.compile("\\b\\d?188[34]\\b");
+    private static final Pattern MQTT_PORT = Pattern.compile("\\b(\\d?188[34]|8883)\\b");
 
     private final int managementPort = Ports.free();
     private final Map<String, Integer> ports = new HashMap<>();
@@ -42,7 +43,8 @@ class TutorialsIT {
         Files.writeString(
                 directory.resolve("bridges.conf"), page.blocks("hocon").get(0));
         try (UserShell shell = shell()) {
-            assertThat(shell.run(steps.get(0))).contains("is valid", "site-1/devices/7/temp");
+            assertThat(shell.run(steps.get(0)).lines())
+                    .containsAll(page.blocks("text").get(0).lines().toList());
             shell.startJobs(steps.get(1));
             awaitMetric("mqtt_dq_bridge_local_connected", 1);
             shell.run(steps.get(2));
@@ -51,11 +53,15 @@ class TutorialsIT {
             awaitMetric("emqx_bridge_mqtt_dq_bridge_publish_total", 1);
             awaitMetric("mqtt_dq_connector_connected", 4);
 
-            assertThat(shell.run(steps.get(4))).isEqualTo(page.blocks("text").get(0));
+            assertThat(shell.run(steps.get(4))).isEqualTo(page.blocks("text").get(1));
             assertThat(shell.run(String.join(
                             "", withFreePorts("docs/reference/cli.md").blocks("sh"))))
                     .contains(
                             "is valid", "{bcrypt}", "Status: ok", "Exported 0", "Resent 0", "Verified: devices/verify");
+            assertThat(shell.run(withFreePorts("docs/troubleshooting.md")
+                            .blocks("sh")
+                            .get(0)))
+                    .contains("Status: ok");
         }
     }
 
@@ -63,19 +69,96 @@ class TutorialsIT {
     void queueQuickStart() throws Exception {
         try (Mosquitto broker = Mosquitto.started();
                 UserShell shell = shell()) {
-            ports.put("1883", broker.port());
-            ManualPage page = withFreePorts("docs/queues/quick-start.md");
-            List<String> steps = page.blocks("sh");
-            assertThat(steps).hasSize(3);
-            Files.writeString(
-                    directory.resolve("queues.conf"), page.blocks("hocon").get(0));
-            shell.startJobs(steps.get(0));
-            awaitMetric("mqtt_dq_queue_local_connected", 2);
-            await().until(() -> Ports.accepts(port("1884")));
-            shell.run(steps.get(1));
-            awaitMetric("mqtt_dq_queue_enqueued_total", 4);
+            ManualPage page = fillQueues(broker, shell);
 
-            assertThat(shell.run(steps.get(2))).isEqualTo(page.blocks("text").get(0));
+            assertThat(shell.run(page.blocks("sh").get(2)))
+                    .isEqualTo(page.blocks("text").get(0));
+        }
+    }
+
+    @Test
+    @RequiresPrograms("node")
+    void mqttJsConsumer() throws Exception {
+        Path modules = Path.of("src/test/ui/node_modules").toAbsolutePath();
+        Programs.assumeInstalled(Files.isDirectory(modules.resolve("mqtt")), "MQTT.js");
+        Path link = Files.createSymbolicLink(directory.resolve("node_modules"), modules);
+        try {
+            consume("js", "consumer.mjs", "");
+        } finally {
+            Files.delete(link);
+        }
+    }
+
+    @Test
+    void pahoConsumer() throws Exception {
+        // A distribution's package is visible only to its own Python, which may not be the first on the PATH.
+        boolean onPath = Programs.succeeds("python3", "-c", "import paho.mqtt");
+        Programs.assumeInstalled(
+                onPath || Programs.succeeds("/usr/bin/python3", "-c", "import paho.mqtt"), "paho-mqtt");
+
+        consume("python", "consumer.py", onPath ? "" : "PATH=/usr/bin:$PATH\n");
+    }
+
+    @Test
+    @RequiresPrograms("openssl")
+    void privateCaWithClientCertificate() throws Exception {
+        try (Mosquitto local = Mosquitto.started();
+                UserShell shell = shell()) {
+            ports.put("1883", local.port());
+            ManualPage written = withFreePorts("docs/bridges/tls.md");
+            ManualPage page = new ManualPage(
+                    written.file(),
+                    written.text()
+                            .replace("broker.example.com", "localhost")
+                            .replace("/etc/mosquitto/certs", directory.toString())
+                            .replace("/etc/mqtt-dq", directory.toString()));
+            Files.writeString(
+                    directory.resolve("bridges.conf"), page.blocks("hocon").get(0));
+            // Started as root, mosquitto would switch to a user who cannot read the keys.
+            Files.writeString(
+                    directory.resolve("mosquitto.conf"),
+                    page.blocks("properties").get(0) + "user " + System.getProperty("user.name") + "\n");
+
+            assertThat(shell.run(String.join("", page.blocks("sh")))).contains("is valid");
+            shell.startJobs("mosquitto -c mosquitto.conf &\njava -jar mqtt-dq.jar --config=bridges.conf &\n");
+            awaitMetric("mqtt_dq_bridge_local_connected", 1);
+            shell.run("mosquitto_pub -p " + local.port() + " -q 1 -t devices/7 -m 21.5");
+
+            awaitMetric("emqx_bridge_mqtt_dq_bridge_publish_total", 1);
+        }
+    }
+
+    /** Follows the quick start up to its last step. */
+    private ManualPage fillQueues(Mosquitto broker, UserShell shell) throws Exception {
+        ports.put("1883", broker.port());
+        ManualPage page = withFreePorts("docs/queues/quick-start.md");
+        List<String> steps = page.blocks("sh");
+        assertThat(steps).hasSize(3);
+        Files.writeString(directory.resolve("queues.conf"), page.blocks("hocon").get(0));
+        shell.startJobs(steps.get(0));
+        awaitMetric("mqtt_dq_queue_local_connected", 2);
+        await().until(() -> Ports.accepts(port("1884")));
+        shell.run(steps.get(1));
+        awaitMetric("mqtt_dq_queue_enqueued_total", 4);
+        return page;
+    }
+
+    private void consume(String language, String file, String prelude) throws Exception {
+        try (Mosquitto broker = Mosquitto.started();
+                UserShell shell = shell()) {
+            fillQueues(broker, shell);
+            ManualPage page = withFreePorts("docs/queues/client-examples.md");
+            Files.writeString(directory.resolve(file), page.blocks(language).get(0));
+            String command = page.blocks("sh").stream()
+                    .filter(block -> block.contains(file))
+                    .findFirst()
+                    .orElseThrow();
+
+            shell.startJobs(prelude + command.strip() + " > consumed.txt &\n");
+
+            awaitMetric("mqtt_dq_queue_acked_total", 2);
+            assertThat(directory.resolve("consumed.txt"))
+                    .hasContent(page.blocks("text").get(0));
         }
     }
 
