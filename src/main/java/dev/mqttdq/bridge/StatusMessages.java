@@ -34,6 +34,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -172,11 +174,20 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
             return message;
         }
 
-        /** @param next the configuration of who goes on; null for nobody */
+        /**
+         * Publishes the last status to each broker, waits for the acknowledgements and disconnects.
+         *
+         * @param next the configuration that takes over; null at shutdown
+         */
         void end(@Nullable Configuration next) {
             try {
                 if (!recipients.isEmpty()) {
-                    loop.executeAndWait(() -> recipients.forEach(recipient -> recipient.stop(next)), GOODBYE);
+                    CountDownLatch finished = new CountDownLatch(recipients.size());
+                    loop.execute(() -> recipients.forEach(recipient -> recipient.sendLast(next, finished::countDown)));
+                    if (!finished.await(GOODBYE.toNanos(), TimeUnit.NANOSECONDS)) {
+                        log.warn("The last status message was not acknowledged within {} s", GOODBYE.toSeconds());
+                    }
+                    loop.executeAndWait(() -> recipients.forEach(Recipient::stop), GOODBYE);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -214,6 +225,12 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
         /** Since when an answer is waited for; null where none is. */
         private @Nullable Long asked;
 
+        private final @Nullable Will will;
+        /** Whether the offline status was sent and is not acknowledged, so that the will has to stand in for it. */
+        private boolean needsWill;
+
+        private boolean ending;
+
         Recipient(Sender sender, String name, BrokerSettings broker) {
             this.sender = sender;
             this.name = name;
@@ -224,6 +241,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
             Profile.Limits limits = broker.limits();
             retained = (limits == null || limits.retained())
                     && (broker.profile() == null || broker.profile().allowsRetain(topic, 0));
+            will = limits == null || limits.wills() ? new Will(topic, sender.offline()) : null;
             SessionListener<PublishingConnection> listener = this;
             session = SupervisedSession.publishing(
                     new ConnectionLog("status messages", nanoTime),
@@ -239,7 +257,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
                                     Duration.ZERO,
                                     0,
                                     0,
-                                    limits == null || limits.wills() ? new Will(topic, sender.offline()) : null,
+                                    will,
                                     ConnectionOptions.DEFAULT)
                             .negotiatingVersion(),
                     new BackOff(),
@@ -268,6 +286,10 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
         @Override
         public void disconnected(RemoteException reason) {
             connection = null;
+            if (ending) {
+                // A reconnect would publish the online status again.
+                session.stop();
+            }
         }
 
         void send(byte[] message) {
@@ -281,9 +303,16 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
                 return;
             }
             asked = asked == null ? Long.valueOf(now) : asked;
+            publish(present, message, () -> {});
+        }
+
+        private void publish(PublishingConnection present, byte[] message, Runnable onResponse) {
             present.publish(
                     new OutboundPublish(topic, message, Qos.AT_LEAST_ONCE, retained, MessageProperties.NONE),
-                    refusal -> sender.loop.execute(() -> answered(refusal)));
+                    refusal -> sender.loop.execute(() -> {
+                        answered(refusal);
+                        onResponse.run();
+                    }));
         }
 
         private void answered(@Nullable RemoteException refusal) {
@@ -302,14 +331,30 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
                     && next.notifying().topicOf(next.nodeName()).equals(topic);
         }
 
-        /**
-         * Says itself what the broker would say after a connection that ended without a word; takes it back where the next
-         * configuration has nobody told there.
-         */
-        void stop(@Nullable Configuration next) {
-            send(next == null || isToldBy(next) ? sender.offline() : new byte[0]);
+        /** Publishes the offline status, or clears the retained status if the next configuration no longer reports here. */
+        void sendLast(@Nullable Configuration next, Runnable finished) {
+            PublishingConnection present = connection;
             connection = null;
-            session.stop();
+            if (present == null) {
+                stop();
+                finished.run();
+                return;
+            }
+            boolean offline = next == null || isToldBy(next);
+            needsWill = offline && will != null;
+            ending = true;
+            publish(present, offline ? sender.offline() : new byte[0], () -> {
+                needsWill = false;
+                finished.run();
+            });
+        }
+
+        void stop() {
+            if (needsWill) {
+                session.abort();
+            } else {
+                session.stop();
+            }
         }
     }
 }

@@ -211,6 +211,8 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
         closed = true;
         if (pipeline != null) {
             how.accept(pipeline.connect);
+            pipeline.inbound.readUntilClosed();
+            network.closing(pipeline.channel);
         }
         closeObserver.accept(reason);
     }

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class ConnectHandler extends ChannelInboundHandlerAdapter {
 
-    private static final long DISCONNECT_TIMEOUT_SECONDS = 2;
+    static final long DISCONNECT_TIMEOUT_SECONDS = 2;
 
     /** The outcomes of a connection. Nothing follows {@link #rejected} or {@link #failed}. */
     interface Events {
@@ -179,13 +179,18 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
         };
     }
 
+    /**
+     * Sends DISCONNECT and waits for the broker to close the socket. Closing it here would answer a late response with a TCP reset,
+     * and the broker could discard the packets that it has not processed yet.
+     */
     void disconnect() {
         if (state != State.CONNECTED) {
             abort();
             return;
         }
         state = State.CLOSED;
-        channel.writeAndFlush(MqttMessage.DISCONNECT).addListener(ChannelFutureListener.CLOSE);
+        channel.writeAndFlush(MqttMessage.DISCONNECT).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+
         channel.eventLoop().schedule(this::abort, DISCONNECT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 

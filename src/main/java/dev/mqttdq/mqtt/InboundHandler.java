@@ -24,6 +24,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
     private final Arrivals arrivals;
     private final ReadPacer pacer = new ReadPacer();
     private boolean lingering;
+    private boolean closing;
     private boolean hasDelivered;
     private volatile boolean batchOpen;
 
@@ -117,8 +118,14 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
                         TimeUnit.NANOSECONDS);
     }
 
+    /** Ends backpressure, so that the broker's close is noticed. No further message is delivered. */
+    void readUntilClosed() {
+        closing = true;
+        updateAutoRead();
+    }
+
     private void updateAutoRead() {
-        channel.config().setAutoRead(!lingering && !appliesBackpressure());
+        channel.config().setAutoRead(closing || (!lingering && !appliesBackpressure()));
     }
 
     /** Responses ahead of the first message are read even if the budget is exhausted. */

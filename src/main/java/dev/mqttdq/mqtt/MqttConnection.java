@@ -11,7 +11,7 @@ public interface MqttConnection {
     /** Starts connecting; the outcome goes to the listener. Call once. */
     void connect();
 
-    /** Sends DISCONNECT, then closes. */
+    /** Sends DISCONNECT, then waits briefly for the broker to close the connection. */
     void disconnect();
 
     /** Closes immediately. */

@@ -7,11 +7,15 @@ import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.loop.LoopGroup;
 import dev.mqttdq.mqtt.transport.ClientTls;
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -43,6 +47,7 @@ public final class Network implements AutoCloseable {
 
     private final EventLoopGroup threads = new MultiThreadIoEventLoopGroup(
             THREADS, new DefaultThreadFactory("mqtt-io", true), NioIoHandler.newFactory());
+    private final ChannelGroup closing = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final ExecutorService lookups = Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task, "mqtt-lookup");
         thread.setDaemon(true);
@@ -186,9 +191,19 @@ public final class Network implements AutoCloseable {
                 lookups);
     }
 
-    /** Ends the threads; all sessions are to be stopped before. */
+    /** Makes {@link #close} wait for this channel. */
+    void closing(Channel channel) {
+        closing.add(channel);
+    }
+
+    /** Waits for graceful disconnects, then ends the threads. Stop all sessions first. */
     @Override
     public void close() {
+        if (!threads.isShuttingDown()) {
+            // A disconnect may still be queued, and a shutdown closes the channels before it runs the remaining tasks.
+            threads.forEach(thread -> thread.submit(() -> {}).awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS));
+            closing.newCloseFuture().awaitUninterruptibly(ConnectHandler.DISCONNECT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        }
         threads.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS)
                 .awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS);
         lookups.shutdown();

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -124,13 +125,22 @@ public final class SupervisedSession {
 
     /** Ends the connection with DISCONNECT and all attempts; the listener hears no more. */
     public void stop() {
+        stop(MqttConnection::disconnect);
+    }
+
+    /** Like {@link #stop}, but without DISCONNECT, so that the broker publishes the will. */
+    public void abort() {
+        stop(MqttConnection::abort);
+    }
+
+    private void stop(Consumer<MqttConnection> close) {
         loop.assertOnLoop();
         cancelTimer();
         changes.stopped(this);
         Attempt<?> last = attempt;
         attempt = null;
         if (last != null) {
-            last.connection.disconnect();
+            close.accept(last.connection);
         }
         state = State.STOPPED;
     }

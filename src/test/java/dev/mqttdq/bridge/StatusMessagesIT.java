@@ -46,6 +46,10 @@ class StatusMessagesIT {
                                 .anyMatch(arrival -> arrival.text().isEmpty()));
                 service.reconfigure(config(local, link, "local, cloud"));
                 awaitLast(watching, "\"state\":\"online\"");
+                // Each broker has a connection of its own.
+                try (Subscriber atLocal = Subscriber.to(local, TOPIC)) {
+                    awaitLast(atLocal, "\"state\":\"online\"");
+                }
             }
             awaitLast(watching, "\"state\":\"offline\"");
             try (Subscriber late = Subscriber.to(local, TOPIC)) {

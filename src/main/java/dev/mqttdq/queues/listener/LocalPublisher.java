@@ -12,6 +12,7 @@ import dev.mqttdq.mqtt.RemoteException.Reason;
 import dev.mqttdq.mqtt.SessionListener;
 import dev.mqttdq.mqtt.SessionSettings;
 import dev.mqttdq.mqtt.SupervisedSession;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,10 +20,14 @@ import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Passes on to the local broker what consumers publish, in order, over one connection that begins with the first message. What the
@@ -31,8 +36,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalPublisher implements SessionListener<PublishingConnection> {
 
+    private static final Logger log = LoggerFactory.getLogger(LocalPublisher.class);
     private static final int MOST_WAITING = 10_000;
     private static final int ATTEMPTS = 3;
+    private static final Duration STOP_GRACE = Duration.ofSeconds(2);
 
     private final EventLoop loop;
     private final SupervisedSession session;
@@ -40,6 +47,7 @@ final class LocalPublisher implements SessionListener<PublishingConnection> {
     private final Set<Message> sent = new LinkedHashSet<>();
     private @Nullable PublishingConnection connection;
     private int window;
+    private Runnable onIdle = () -> {};
 
     private static final class Message {
 
@@ -87,6 +95,9 @@ final class LocalPublisher implements SessionListener<PublishingConnection> {
             next.attempts++;
             present.publish(next.publish, refusal -> loop.execute(() -> answered(next, refusal)));
         }
+        if (waiting.isEmpty() && sent.isEmpty()) {
+            onIdle.run();
+        }
     }
 
     private void answered(Message message, @Nullable RemoteException refusal) {
@@ -120,8 +131,20 @@ final class LocalPublisher implements SessionListener<PublishingConnection> {
         }
     }
 
-    /** What has not been sent is lost; its publishers know that by having no answer. */
+    /** Waits briefly for the remaining acknowledgements, because nobody would resend a will, and disconnects. */
     void stop() {
+        CountDownLatch idle = new CountDownLatch(1);
+        loop.execute(() -> {
+            onIdle = idle::countDown;
+            send();
+        });
+        try {
+            if (!idle.await(STOP_GRACE.toNanos(), TimeUnit.NANOSECONDS)) {
+                log.warn("Queue listener: stopping with messages that the local broker has not acknowledged");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
         loop.execute(session::stop);
     }
 }

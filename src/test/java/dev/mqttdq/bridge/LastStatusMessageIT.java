@@ -1,0 +1,40 @@
+package dev.mqttdq.bridge;
+
+import static io.netty.handler.codec.mqtt.MqttMessageType.DISCONNECT;
+import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.testkit.Reaction;
+import dev.mqttdq.testkit.ScriptedPeer;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A stopped site must not stay online: DISCONNECT cancels the will, so it may only follow an acknowledged offline status. */
+class LastStatusMessageIT {
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theWillIsCancelledOnlyAfterTheOfflineStatusIsAcknowledged(boolean acknowledged, @TempDir Path directory) {
+        try (ScriptedPeer broker = ScriptedPeer.started()) {
+            broker.on(
+                    PUBLISH,
+                    exchange -> (acknowledged || !exchange.packet().text().contains("offline")
+                                    ? Reaction.ANSWER
+                                    : Reaction.SILENCE)
+                            .react(exchange));
+            String config = "local.server = \"%s\", notify.at = [local]".formatted(broker.address());
+            try (InProcessService service = InProcessService.start(directory, config)) {
+                broker.awaitReceived(PUBLISH, 1);
+            }
+
+            await().until(() -> broker.open() == 0);
+            assertThat(broker.received(PUBLISH))
+                    .last()
+                    .matches(last -> last.text().contains("offline"));
+            assertThat(broker.received(DISCONNECT)).hasSize(acknowledged ? 1 : 0);
+        }
+    }
+}
