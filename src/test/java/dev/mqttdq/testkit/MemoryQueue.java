@@ -364,7 +364,7 @@ public final class MemoryQueue implements PartitionQueue {
 
     @Override
     public synchronized PartitionSnapshot snapshot() {
-        long buffered = due().size() + deferred.size();
+        long buffered = (long) due().size() + deferred.size();
         long inflight = handedOut.size();
         return new PartitionSnapshot(
                 buffered, inflight, buffered + inflight, inflight, deferred.size(), 0, 0, 0, 0, null, false);
