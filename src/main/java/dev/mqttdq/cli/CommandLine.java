@@ -7,9 +7,13 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete;
@@ -53,6 +57,9 @@ public final class CommandLine {
     /** The service is unreachable, or authentication failed. */
     public static final int UNREACHABLE = 4;
 
+    /** Options that show that the user did not mean to start the service. */
+    private static final Pattern COMMAND_OPTION = Pattern.compile("-h|--help|--version|--url(=.*)?");
+
     private final Terminal terminal;
 
     @Option(
@@ -75,11 +82,43 @@ public final class CommandLine {
     public static boolean isCommand(String... arguments) {
         return arguments.length > 0
                 && (!arguments[0].startsWith("--")
-                        || Stream.of(arguments).anyMatch(Set.of("--help", "--version")::contains));
+                        || Stream.of(arguments).anyMatch(COMMAND_OPTION.asMatchPredicate())
+                        || indexOfCommand(List.of(arguments)) >= 0);
+    }
+
+    /** The position of the first argument that names a command, or -1. */
+    private static int indexOfCommand(List<String> arguments) {
+        return IntStream.range(0, arguments.size())
+                .filter(index -> !arguments.get(index).startsWith("-"))
+                .filter(index -> index == 0 || !arguments.get(index - 1).equals("--config"))
+                .filter(index -> commandNames().contains(arguments.get(index)))
+                .findFirst()
+                .orElse(-1);
+    }
+
+    /** Computed on demand, so that an ordinary start of the service does not pay for the parser. */
+    private static Set<String> commandNames() {
+        return new CommandLine(System.in, System.out, System.err, name -> null)
+                .parser()
+                .getSubcommands()
+                .keySet();
     }
 
     public int run(String... arguments) {
-        return parser().execute(arguments);
+        List<String> ordered = new ArrayList<>(List.of(arguments));
+        int command = arguments.length > 0 && arguments[0].startsWith("--") ? indexOfCommand(ordered) : -1;
+        if (command > 0) {
+            if (ordered.subList(0, command).stream().anyMatch(option -> option.matches("--config(=.*)?"))) {
+                terminal.err()
+                        .printf(
+                                "--config applies only to the service, not to '%1$s'; see '%1$s --help'.%n",
+                                arguments[command]);
+                return USAGE;
+            }
+            // Options belong to the command, wherever they were typed.
+            Collections.rotate(ordered, -command);
+        }
+        return parser().execute(ordered.toArray(String[]::new));
     }
 
     private picocli.CommandLine parser() {
@@ -128,7 +167,10 @@ public final class CommandLine {
 
     private int misused(ParameterException failure, String[] arguments) {
         picocli.CommandLine command = failure.getCommandLine();
-        if (command.getParent() == null && arguments.length > 0) {
+        if (command.getParent() == null && arguments.length > 0 && arguments[0].startsWith("--")) {
+            // The value of an option may be a secret.
+            terminal.err().println("Expected a command, as in 'status --url=URL'.");
+        } else if (command.getParent() == null && arguments.length > 0) {
             terminal.err()
                     .println("unknown command '" + Printable.of(arguments[0]) + "'"
                             + NearestName.similar(

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,11 +41,21 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
                 .filter(name -> name.matches("--(?!(config|debug|trace)$)[\\w-]+"))
                 .forEach(name ->
                         log.warn("Unknown option {}; settings have the form --mqtt-dq.NAME=VALUE, see --help", name));
+        warnOfStrayArguments(event.getArgs());
         fromArguments(List.of(event.getArgs()))
                 .or(() -> isService(event) ? defaultFile(environment) : Optional.empty())
                 .ifPresent(file -> environment
                         .getPropertySources()
                         .addFirst(new MapPropertySource("configFileOption", Map.of(PROPERTY, file))));
+    }
+
+    /** Names the position only: the argument may be a password that was meant as the value of an option. */
+    private static void warnOfStrayArguments(String[] arguments) {
+        IntStream.range(1, arguments.length)
+                .filter(index -> !arguments[index].startsWith("--") && !arguments[index - 1].equals("--config"))
+                .forEach(index -> log.warn(
+                        "Ignoring argument {}, which is neither a command nor of the form --NAME=VALUE; see --help",
+                        index + 1));
     }
 
     /** Other Spring applications, such as the one behind {@code check}, must not create files. */

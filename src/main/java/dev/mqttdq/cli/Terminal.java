@@ -10,7 +10,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.event.Level;
 
 /** The standard streams and environment variables of a command. */
 record Terminal(InputStream in, PrintStream out, PrintStream err, Function<String, @Nullable String> variables) {
@@ -19,9 +18,9 @@ record Terminal(InputStream in, PrintStream out, PrintStream err, Function<Strin
         return Objects.requireNonNullElse(variables.apply(name), fallback);
     }
 
+    /** All are warnings here: a variable that is missing in this shell may well be set for the service. */
     void report(List<Notice> notices) {
-        notices.forEach(
-                notice -> err.println((notice.level() == Level.ERROR ? "error: " : "warning: ") + notice.text()));
+        notices.forEach(notice -> err.println("warning: " + notice.text()));
     }
 
     /** Prints aligned columns. Cells can hold untrusted text, so control characters are replaced. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.testkit.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -221,6 +222,57 @@ class CommandLineTest {
         assertThat(CommandLine.isCommand(argument, "--if-leaving")).isTrue();
         assertThat(CommandLine.isCommand("--server.port=1")).isFalse();
         assertThat(CommandLine.isCommand()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "--url=http://localhost:1 status",
+                "--url http://localhost:1 stauts",
+                "--url=http://localhost:1",
+                "--json status",
+                "--config=c.conf check",
+                "--config c.conf version",
+                "--config=c.conf -h"
+            })
+    void startsNoServiceIfOptionsPrecedeACommand(String arguments) {
+        assertThat(CommandLine.isCommand(arguments.split(" "))).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--config status", "--config=status", "--config c.conf --debug", "--port=1 stray"})
+    void stillStartsTheServiceWithoutACommand(String arguments) {
+        assertThat(CommandLine.isCommand(arguments.split(" "))).isFalse();
+    }
+
+    @Test
+    void acceptsOptionsBeforeTheCommand() throws Exception {
+        assertThat(run("--strict", "check", file(GOOD))).isEqualTo(CommandLine.INVALID);
+        assertThat(text(err)).contains("which --strict does not allow");
+
+        String url = "http://127.0.0.1:" + Ports.free();
+        assertThat(run("--url=" + url, "status")).isEqualTo(CommandLine.UNREACHABLE);
+        assertThat(run("--url", url, "messages", "list", "a")).isEqualTo(CommandLine.UNREACHABLE);
+        assertThat(text(err).lines()).filteredOn(line -> line.contains(url)).hasSize(2);
+    }
+
+    @Test
+    void explainsOptionsThatFitNoCommand() throws Exception {
+        assertThat(run("--config=" + file(GOOD), "check")).isEqualTo(CommandLine.USAGE);
+        assertThat(run("--url=http://user:hunter2@localhost")).isEqualTo(CommandLine.USAGE);
+
+        assertThat(text(err))
+                .contains("--config applies only to the service", "Expected a command")
+                .doesNotContain("hunter2");
+    }
+
+    @Test
+    void anUnsetVariableIsAWarning() throws Exception {
+        String file = file("remotes.a { server = h, username = u, password = \"${EMQXDQ_ABSENT}\" }");
+
+        assertThat(run("check", file)).isEqualTo(CommandLine.OK);
+        assertThat(text(err)).startsWith("warning: remotes.a.password").doesNotContain("error");
+        assertThat(run("check", "--strict", file)).isEqualTo(CommandLine.INVALID);
     }
 
     @Test

@@ -45,6 +45,15 @@ class StartupTest {
     }
 
     @Test
+    void warnsOfAnIgnoredArgumentWithoutShowingIt(CapturedOutput output) throws Exception {
+        Path file = Files.writeString(directory.resolve("good.conf"), "bridges {}");
+
+        run("--config", file.toString(), "hunter2").close();
+
+        assertThat(output).containsOnlyOnce("Ignoring argument").doesNotContain("hunter2");
+    }
+
+    @Test
     void readsFileAndPropertiesAndReloadsOnRefresh() throws Exception {
         Path file = Files.writeString(directory.resolve("good.conf"), "remotes.r.server = \"a:1\"");
 
