@@ -242,7 +242,8 @@ async function onlyLook() {
   await guest.goto(`${address}/ui/#/bridges/to-cloud`);
   await guest.locator('.messages li summary').first().click();
   assert.equal(await shown(/Pause|Delete|Send|Resend/).count(), 0);
-  await shown('Download').waitFor();
+  await guest.getByText('This account may not read payloads').first().waitFor();
+  await shown('Download without payloads').waitFor();
   await guest.getByRole('link', {name: /^Queues/}).click();
   await guest.getByRole('heading', {name: 'Message queues', exact: true}).waitFor();
   assert.equal(await shown(/New queue/).count(), 0);

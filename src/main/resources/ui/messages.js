@@ -75,7 +75,7 @@ export function Messages({place, queued, dead, act}) {
           ${found.messages.length > 0 && html`
             ${state === 'dead' && html`<button class="change" onClick=${() => setAsked({resend: true})}>Resend all …</button>`}
             <button class="change" onClick=${() => setAsked({resend: false})}>Delete all …</button>
-            <button onClick=${() => download(place, state, found.filter)}>Download</button>`}
+            <button onClick=${() => download(place, state, found.filter)}>${found.messages[0].redacted ? 'Download without payloads' : 'Download'}</button>`}
         </div>`}
       <${Confirm} open=${asked !== null} danger=${asked && !asked.resend} onClose=${() => setAsked(null)} onConfirm=${change}
                   title=${asked && `${asked.resend ? 'Resend' : 'Delete'} ${howMany(asked, found, state === 'dead' ? dead : queued)}?`}
@@ -97,13 +97,14 @@ function howMany(asked, found, all) {
 }
 
 function Message({message, dead, ask}) {
-  const {topic, time, size, qos, retain, properties, payload, encoding, truncated, reason, detail, attempts} = message;
+  const {topic, time, size, qos, retain, properties, payload, encoding, truncated, redacted, reason, detail, attempts} = message;
   return html`
     <li>
       <details>
         <summary><code>${topic}</code> <span class="muted">${moment(time)}, ${bytes(size)}, QoS ${qos}${retain && ', retained'}</span>
           ${dead && html`<span class="why">${words(reason)}: ${detail}</span>`}</summary>
-        <pre tabindex="0">${payload || '(empty)'}${truncated && ' …'}</pre>
+        ${redacted ? html`<p class="muted">This account may not read payloads, user properties or correlation data.</p>`
+          : html`<pre tabindex="0">${payload || '(empty)'}${truncated && ' …'}</pre>`}
         <p class="muted">
           ${encoding === 'base64' && 'Binary payload, shown in Base64. '}
           ${dead && attempts > 0 && `${attempts} attempts. `}

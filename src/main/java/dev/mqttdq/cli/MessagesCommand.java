@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -69,6 +70,7 @@ final class MessagesCommand {
         List<JsonNode> found = messages(selection, dead).limit(limit + 1L).toList();
         Stream<JsonNode> shown = found.stream().limit(limit);
         if (json) {
+            found.stream().findFirst().ifPresent(this::warnIfRedacted);
             terminal.out()
                     .println(JsonMapper.shared()
                             .createArrayNode()
@@ -92,6 +94,9 @@ final class MessagesCommand {
                 selection.address.client(terminal).open(selection.path() + "/export" + selection.query(dead), null),
                 StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                if (count == 0) {
+                    warnIfRedacted(JsonMapper.shared().readTree(line));
+                }
                 terminal.out().println(line);
                 if (terminal.out().checkError()) {
                     throw new IOException("cannot write to standard output");
@@ -100,7 +105,7 @@ final class MessagesCommand {
                     terminal.err().println("Exporting: " + count + " messages");
                 }
             }
-        } catch (IOException e) {
+        } catch (IOException | JacksonException e) {
             throw new CommandFailure(
                     CommandLine.INVALID, "The export is incomplete after " + count + " messages: " + e.getMessage(), e);
         }
@@ -133,6 +138,15 @@ final class MessagesCommand {
                     .asLong();
         }
         terminal.out().println("Resent " + resent + " of " + ids.size() + " messages.");
+    }
+
+    private void warnIfRedacted(JsonNode message) {
+        if (message.path("redacted").asBoolean(false)) {
+            terminal.err()
+                    .println(
+                            "warning: this account may not read payloads, user properties or correlation data, so they are"
+                                    + " omitted. Use the operator account, or set mqtt-dq.viewer.payloads=true.");
+        }
     }
 
     /** Fetches pages on demand. */

@@ -3,14 +3,26 @@ package dev.mqttdq.api;
 import static dev.mqttdq.bridge.BridgeSnapshotBuilder.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.cli.CommandLine;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.UserProperty;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.test.context.TestPropertySource;
@@ -45,6 +57,45 @@ class ViewerTest {
                 .doesNotContain("of nobody else");
         assertThat(new Http(port).get(PluginApi.BASE + "/bridges/a/messages").body())
                 .contains("of nobody else");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/bridges/a/messages", "/bridges/a/messages/export"})
+    void redactsApplicationProperties(String path) throws Exception {
+        MessageProperties properties = new MessageProperties(
+                null, null, "text/plain", null, new byte[] {1}, List.of(new UserProperty("patient", "4711-x")));
+        operations
+                .waitingQueue()
+                .append(new BridgeMessage("devices/2", new byte[0], Qos.AT_LEAST_ONCE, false, 0, properties));
+
+        assertThat(viewer("GET", path).body())
+                .contains("devices/2", "text/plain", "\"redacted\":true")
+                .doesNotContain("patient", "4711-x", "correlation_data");
+        assertThat(new Http(port).get(PluginApi.BASE + path).body())
+                .contains("4711-x", "correlation_data")
+                .doesNotContain("redacted");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"messages export a", "messages list a --json"})
+    void commandsWarnOfMissingPayloads(String command) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        Map<String, String> variables = Map.of(
+                "SERVER_PORT",
+                "" + port,
+                "SPRING_SECURITY_USER_NAME",
+                "guest",
+                "SPRING_SECURITY_USER_PASSWORD",
+                "only looking");
+
+        int exitCode = new CommandLine(
+                        InputStream.nullInputStream(), new PrintStream(out), new PrintStream(err), variables::get)
+                .run(command.split(" "));
+
+        assertThat(exitCode).isEqualTo(CommandLine.OK);
+        assertThat(out.toString(StandardCharsets.UTF_8)).contains("devices/1").doesNotContain("warning");
+        assertThat(err.toString(StandardCharsets.UTF_8)).startsWith("warning: this account may not read payloads");
     }
 
     @Test

@@ -39,7 +39,10 @@ final class ConfigurationDocuments {
             new ServiceProperty("viewer.username", "", "User name of the read-only account for the web UI and API."),
             new ServiceProperty(
                     "viewer.password", "", "Password or password hash of the read-only account. Empty disables it."),
-            new ServiceProperty("viewer.payloads", "false", "Whether the read-only account can see message payloads."));
+            new ServiceProperty(
+                    "viewer.payloads",
+                    "false",
+                    "Whether the read-only account can see payloads, user properties and correlation data."));
 
     /** Sections whose tables list only the differences from another section. */
     private static final Map<String, String> BASE_SECTIONS =

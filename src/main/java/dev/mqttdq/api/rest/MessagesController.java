@@ -158,7 +158,7 @@ abstract class MessagesController {
         ObjectNode json = PluginApi.object();
         json.putArray("messages")
                 .addAll(page.found().stream()
-                        .map(one -> json(one, state.equals(DEAD), most))
+                        .map(one -> json(one, state.equals(DEAD), most, hidden))
                         .toList());
         return json.put("cursor", page.next() == null ? null : page.next().toString());
     }
@@ -251,7 +251,7 @@ abstract class MessagesController {
         return place;
     }
 
-    private ObjectNode json(Found found, boolean dead, int most) {
+    private ObjectNode json(Found found, boolean dead, int most, boolean redacted) {
         BridgeMessage message = found.stored().message();
         ObjectNode json = PluginApi.object()
                 .put("id", found.place().toString())
@@ -260,8 +260,11 @@ abstract class MessagesController {
                 .put("size", message.payload().length)
                 .put("qos", message.qos().value())
                 .put("retain", message.retain())
-                .set("properties", properties(message.properties()));
+                .set("properties", properties(message.properties(), redacted));
         payload(json, message.payload(), most);
+        if (redacted) {
+            json.put("redacted", true);
+        }
         if (dead) {
             DeadLetter letter = DeadLetters.letter(found.stored());
             json.put("reason", letter.reason().label())
@@ -274,15 +277,15 @@ abstract class MessagesController {
         return json;
     }
 
-    /** Those that the message has. */
-    private static ObjectNode properties(MessageProperties properties) {
+    /** Those that the message has. User properties and correlation data are application data, like the payload. */
+    private static ObjectNode properties(MessageProperties properties, boolean redacted) {
         ObjectNode json = PluginApi.object()
                 .put("message_expiry_interval", properties.messageExpiry())
                 .put("content_type", properties.contentType())
                 .put("response_topic", properties.responseTopic())
-                .put("correlation_data", properties.correlationData())
+                .put("correlation_data", redacted ? null : properties.correlationData())
                 .removeIf(JsonNode::isNull);
-        if (!properties.userProperties().isEmpty()) {
+        if (!redacted && !properties.userProperties().isEmpty()) {
             json.putPOJO("user_properties", properties.userProperties());
         }
         return json;
