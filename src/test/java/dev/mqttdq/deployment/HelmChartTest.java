@@ -21,7 +21,7 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.springframework.util.FileSystemUtils;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -460,7 +460,7 @@ class HelmChartTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"9966f4f", "a2d9aea"})
+    @FieldSource("dev.mqttdq.testkit.Releases#ALL")
     void rendersTheDefaultValuesOfEachRelease(String release, @TempDir Path copy) throws IOException {
         Path values = FULL.resolveSibling("values-" + release + ".yaml");
         Set<String> expected = render(template()).keySet();

@@ -6,18 +6,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.ha.Site.Instance;
 import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Opens a recording of each Kafka format. {@code -Dfixture.record=true} records a format whose file is missing. */
+/**
+ * Opens a recording of each Kafka format. {@code -Dfixture.record=true} records a format whose file is missing, with the packaged jar
+ * or with the commit in {@code -Drecord.release}. Release 423ecbbd wrote format 1.
+ */
 @Tag("system")
 class KafkaFormatIT {
     @ParameterizedTest
@@ -28,7 +35,10 @@ class KafkaFormatIT {
         Path fixture = Path.of("src/test/upgrade/kafka-" + deployment + ".json.gz");
         try (Site site = new Site(kafka, deployment, directory, 1, Site.bridge("a", "a/#", ""))) {
             if (Boolean.getBoolean("fixture.record") && Files.notExists(fixture)) {
+                ServiceProcess.Builder writer = site.instances.get(0).builder;
+                Optional.ofNullable(System.getProperty("record.release")).ifPresent(writer::release);
                 fillAndKill(site);
+                writer.packaged();
                 TopicDump.save(kafka, deployment, fixture);
             } else {
                 TopicDump.restore(kafka, fixture);
@@ -58,6 +68,35 @@ class KafkaFormatIT {
                             .as("the stored key is replaced")
                             .isLessThan(bytes));
             assertThat(instance.process().get("/audit").body()).contains("/bridges/a/pause");
+        }
+    }
+
+    @Test
+    void instancesOfTheLatestReleaseUpgradeOneByOneWithABacklog(@TempDir Path directory) {
+        String bridges = Site.bridge("a", "a/#", "") + Site.bridge("b", "b/#", "");
+        try (Site site = new Site(KafkaCluster.shared(), "rolling", directory, 2, bridges);
+                Publisher publisher = Publisher.to(site.local);
+                Subscriber subscriber = Subscriber.to(site.remote, "#")) {
+            site.instances.forEach(instance -> instance.builder.release(Releases.LATEST));
+            site.startAll();
+            site.awaitBalanced(2);
+            List<String> names = List.of("a", "b");
+            names.forEach(name -> site.any().send("POST", "/bridges/" + name + "/pause", ""));
+
+            for (Instance instance : site.instances) {
+                publisher.publishEach(50, 1, "a/1", "b/1");
+                instance.process().terminate();
+                instance.builder.packaged();
+                instance.start().awaitReady();
+                site.awaitBalanced(2);
+            }
+
+            for (String name : names) {
+                assertThat(site.any().bridge(name).path("paused").asBoolean()).isTrue();
+                site.any().send("POST", "/bridges/" + name + "/resume", "");
+            }
+            assertThat(subscriber.awaitDistinct(200).outOfOrder()).isEmpty();
+            site.assertNoBugIsLogged();
         }
     }
 

@@ -11,8 +11,10 @@ import java.util.List;
 /** Earlier releases, built from the Git history on first use. {@code -Dreleases.dir} keeps the builds outside {@code target}. */
 public final class Releases {
 
-    /** Oldest first. */
-    public static final List<String> ALL = List.of("9966f4f", "a2d9aea");
+    /** The commits of versions 0.1.0, 0.2.0 and 0.3.0. */
+    public static final List<String> ALL = List.of("9966f4f", "a2d9aea", "423ecbbd");
+
+    public static final String LATEST = ALL.get(ALL.size() - 1);
 
     private static final Path DIRECTORY =
             Path.of(System.getProperty("releases.dir", "target/releases")).toAbsolutePath();
@@ -45,10 +47,13 @@ public final class Releases {
     private static void build(String commit, Path tree) throws IOException {
         Programs.require("git");
         Path log = DIRECTORY.resolve(commit + ".log");
+        // Error Prone does not change the classes, and takes most of the build time.
         String script = """
                 git archive "$0" | tar -x -C "$1"
                 cd "$1"
-                ./mvnw -B -q package -Dmaven.test.skip=true -Dspotless.check.skip=true
+                grep -v -e -Xplugin:ErrorProne pom.xml > pom.tmp
+                mv pom.tmp pom.xml
+                ./mvnw -B -q package -Dmaven.test.skip=true -Dspotless.check.skip=true -Dassembly.skipAssembly=true
                 """;
         Process build = new ProcessBuilder("sh", "-ec", script, commit, tree.toString())
                 .redirectErrorStream(true)

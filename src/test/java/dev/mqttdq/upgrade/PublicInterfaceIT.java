@@ -2,13 +2,19 @@ package dev.mqttdq.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.cli.CommandLine;
 import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.ServiceProcess;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,10 +44,16 @@ class PublicInterfaceIT {
                 .isNotEmpty()
                 .allSatisfy(entry -> {
                     String[] words = entry.substring("cli ".length()).split(" ");
-                    PublicInterface.Result help =
-                            PublicInterface.run(Path.of("target", "mqtt-dq.jar"), words[0], "--help");
-                    assertThat(help.exitCode()).isZero();
-                    assertThat(help.output()).contains(words);
+                    String[] arguments = Stream.concat(
+                                    Stream.of(words).takeWhile(word -> !word.startsWith("--")), Stream.of("--help"))
+                            .toArray(String[]::new);
+                    ByteArrayOutputStream help = new ByteArrayOutputStream();
+                    PrintStream print = new PrintStream(help, true, StandardCharsets.UTF_8);
+
+                    assertThat(new CommandLine(InputStream.nullInputStream(), print, print, name -> null)
+                                    .run(arguments))
+                            .isZero();
+                    assertThat(help.toString(StandardCharsets.UTF_8)).contains(words);
                 });
     }
 

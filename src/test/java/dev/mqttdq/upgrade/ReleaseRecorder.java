@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -30,6 +31,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReleaseRecorder {
 
     static final Path DIRECTORY = Path.of("src/test/upgrade");
+
+    private static final Set<String> RELEASES_WITH_ONE_USAGE_TEXT = Set.of("9966f4f", "a2d9aea");
 
     /** A commit, or {@code format-<n>} for the packaged jar of the working tree. */
     private final String release = System.getProperty("record.release");
@@ -70,17 +73,40 @@ class ReleaseRecorder {
                 Releases.source(release),
                 ServiceProcess.builder("record-" + release, directory.resolve("data"))
                         .release(release));
-        Matcher usage = Pattern.compile("\\.jar (\\w+)(.*)")
-                .matcher(PublicInterface.run(Releases.jar(release), "route").output());
-        while (usage.find()) {
-            String flags = Pattern.compile("--[a-z-]+")
-                    .matcher(usage.group(2))
-                    .results()
-                    .map(flag -> " " + flag.group())
-                    .collect(Collectors.joining());
-            entries.add("cli " + usage.group(1) + flags);
+        if (RELEASES_WITH_ONE_USAGE_TEXT.contains(release)) {
+            Matcher usage = Pattern.compile("\\.jar (\\w+)(.*)")
+                    .matcher(PublicInterface.run(Releases.jar(release), "route").output());
+            while (usage.find()) {
+                entries.add("cli " + usage.group(1) + flags(usage.group(2)));
+            }
+        } else {
+            addCommands("", entries);
         }
         assertThat(entries).anyMatch(entry -> entry.startsWith("cli drain"));
         Files.write(DIRECTORY.resolve(release + "-interface.txt"), entries);
+    }
+
+    /** Adds a command and, recursively, the subcommands that its help lists. */
+    private void addCommands(String command, SortedSet<String> entries) throws IOException {
+        String[] help = PublicInterface.run(
+                        Releases.jar(release), (command + " --help").strip().split(" "))
+                .output()
+                .split("(?m)^Commands:$");
+        if (!command.isEmpty()) {
+            entries.add("cli" + command + flags(help[0]));
+        }
+        Matcher subcommand = Pattern.compile("(?m)^  ([a-z][a-z-]+)").matcher(help.length > 1 ? help[1] : "");
+        while (subcommand.find()) {
+            addCommands(command + " " + subcommand.group(1), entries);
+        }
+    }
+
+    private static String flags(String usage) {
+        return Pattern.compile("--[a-z-]+")
+                .matcher(usage)
+                .results()
+                .map(flag -> " " + flag.group())
+                .distinct()
+                .collect(Collectors.joining());
     }
 }

@@ -22,10 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replaces the running jar of each release with the packaged one. */
 @Tag("system")
@@ -57,8 +57,10 @@ class UpgradeIT {
         }
     }
 
-    @Test
-    void threeInstancesUpgradeOneByOneUnderTraffic() {
+    /** The first release has another peer protocol. */
+    @ParameterizedTest
+    @ValueSource(strings = {"a2d9aea", "423ecbbd"})
+    void threeInstancesUpgradeOneByOneUnderTraffic(String release) {
         List<ServiceProcess.Builder> builders = IntStream.range(0, 3)
                 .mapToObj(i -> ServiceProcess.builder("rolling-" + i, directory.resolve("data-" + i))
                         .property("mqtt-dq.node-name", "node-" + i))
@@ -71,7 +73,7 @@ class UpgradeIT {
                 Subscriber cloud = Subscriber.to(remote, "#");
                 Publisher publisher = Publisher.to(local)) {
             for (ServiceProcess.Builder builder : builders) {
-                nodes.add(builder.release("a2d9aea")
+                nodes.add(builder.release(release)
                         .property("mqtt-dq.cluster.enabled", "true")
                         .property(
                                 "mqtt-dq.cluster.peers",
