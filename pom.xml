@@ -540,6 +540,27 @@
                   </mapper>
                 </data>
                 <data>
+                  <!-- As in the tarball. Minimal Debian systems discard /usr/share/doc. -->
+                  <type>directory</type>
+                  <src>${project.basedir}</src>
+                  <includes>README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,LICENSE,NOTICE,docs/**,grafana/alerts.yaml,grafana/dashboard.json,helm/**,systemd/**</includes>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/opt/mqtt-dq</prefix>
+                    <filemode>644</filemode>
+                    <dirmode>755</dirmode>
+                  </mapper>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>grafana/sites.sh</src>
+                  <dst>/opt/mqtt-dq/grafana/sites.sh</dst>
+                  <mapper>
+                    <type>perm</type>
+                    <filemode>755</filemode>
+                  </mapper>
+                </data>
+                <data>
                   <type>file</type>
                   <src>systemd/mqtt-dq.service</src>
                   <dst>/usr/lib/systemd/system/mqtt-dq.service</dst>

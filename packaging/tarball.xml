@@ -4,7 +4,32 @@
   <formats>
     <format>tar.gz</format>
   </formats>
+  <!-- In the layout of the repository, so that the links in the manual work. The Debian package has the same files. -->
+  <fileSets>
+    <fileSet>
+      <directory>${project.basedir}</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes>
+        <include>README.md</include>
+        <include>CHANGELOG.md</include>
+        <include>CONTRIBUTING.md</include>
+        <include>SECURITY.md</include>
+        <include>docs/**</include>
+        <include>grafana/alerts.yaml</include>
+        <include>grafana/dashboard.json</include>
+        <include>helm/**</include>
+        <include>systemd/**</include>
+      </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+  </fileSets>
   <files>
+    <file>
+      <source>grafana/sites.sh</source>
+      <outputDirectory>grafana</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
     <file>
       <source>${project.build.directory}/mqtt-dq.jar</source>
       <fileMode>0644</fileMode>

@@ -3,10 +3,18 @@ package dev.mqttdq.deployment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.marcnuri.helm.Helm;
+import dev.mqttdq.manual.ManualPage;
+import dev.mqttdq.testkit.MessageLog;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Programs;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.RequiresPrograms;
+import dev.mqttdq.testkit.StatusApi;
+import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.TcpProxy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -58,11 +66,98 @@ class PackagesIT {
                 0,
                 "mkdir 'my apps' bin; tar -xzf \"$TARGET/mqtt-dq.tar.gz\" -C 'my apps'; ln -s '../my apps/mqtt-dq/bin/mqtt-dq' bin");
         run(0, "mqtt-dq check 'my apps/mqtt-dq/examples/bridges.conf'");
+        assertHasManualAndMonitoring("my apps/mqtt-dq");
         assertThat(run(127, "JAVA_HOME=$PWD/none mqtt-dq version")).contains("Install Java 17");
 
         importStartAndVerify("bridges.conf", "mqtt-dq --config=bridges.conf");
 
         assertThat(directory.resolve("data")).isNotEmptyDirectory();
+    }
+
+    /** Builds the last commit, not the working tree. */
+    @Test
+    @RequiresPrograms({"git", "sha256sum"})
+    void releaseBuiltFromACloneBridgesThroughAnOutage() throws IOException {
+        String version = VersionTest.projectVersion();
+        run(0, "git clone -q \"file://$(dirname \"$TARGET\")\" clone");
+        String commit = run(0, "git -C clone rev-parse HEAD").substring(0, 7);
+        String documented =
+                ManualPage.read(Path.of("docs/install/systemd.md")).blocks("sh").get(0);
+        ProcessBuilder build = shell("cd clone\n" + documented);
+        // Maven needs the user's settings and repository.
+        build.environment().putAll(System.getenv());
+
+        assertThat(run(0, build).lines().filter(line -> line.endsWith(": OK")))
+                .containsExactlyInAnyOrder(
+                        Stream.of("-%s.jar", "-%s.tar.gz", "_%s_all.deb", "-%s.cdx.json", "-%s-chart.tgz")
+                                .map(name -> "mqtt-dq" + name.formatted(version) + ": OK")
+                                .toArray(String[]::new));
+        assertThat(directory.resolve("clone/target/test-classes")).doesNotExist();
+        assertThat(new Helm(directory.resolve("clone/target/release/mqtt-dq-" + version + "-chart.tgz"))
+                        .template()
+                        .withKubeVersion("1.30.0")
+                        .call())
+                .contains("image: \"mqtt-dq:" + version + "\"");
+
+        run(0, "tar -xzf clone/target/release/*.tar.gz; rm -rf clone");
+        assertThat(run(0, "mqtt-dq/bin/mqtt-dq version")).isEqualTo("mqtt-dq %s (commit %s)\n", version, commit);
+        bridgeThroughAnOutage("mqtt-dq/bin/mqtt-dq");
+    }
+
+    /** The remote is unreachable, and the service is killed while it holds the backlog. */
+    private void bridgeThroughAnOutage(String launcher) throws IOException {
+        StatusApi status = new StatusApi(ports.get(0));
+        String start = "env SPRING_SECURITY_USER_NAME=%s SPRING_SECURITY_USER_PASSWORD=%s %s --config=bridges.conf"
+                .formatted(StatusApi.USERNAME, StatusApi.PASSWORD, launcher);
+        try (Mosquitto cloud = Mosquitto.started();
+                TcpProxy link = TcpProxy.to(cloud);
+                Subscriber subscriber = Subscriber.to(cloud, "#");
+                Publisher publisher = Publisher.to(local)) {
+            Files.writeString(directory.resolve("bridges.conf"), """
+                    local.server = "%s"
+                    remotes.cloud.server = "%s"
+                    bridges.up { remote = cloud, proto_ver = v5, filter_topic = "devices/#", remote_topic = "${topic}" }
+                    """.formatted(local.address(), link.address()));
+            Process service = startService(start);
+            status.awaitOk("up");
+            publisher.publishEach(100, 1, "devices/a");
+            status.await("up", stats -> stats.publish() == 100);
+
+            link.refuse();
+            publisher.publishEach(400, 1, "devices/a");
+            assertThat(status.await("up", stats -> stats.enqueue() == 500).publish())
+                    .isEqualTo(100);
+            service.destroyForcibly().onExit().join();
+            startService(start);
+            link.accept();
+
+            MessageLog log = subscriber.awaitDistinct(500);
+            assertThat(log.missing(publisher.acknowledged(), topic -> topic)).isEmpty();
+            assertThat(log.outOfOrder()).isEmpty();
+        }
+    }
+
+    private void assertHasManualAndMonitoring(String home) throws IOException {
+        run(0, """
+                cd '%s'
+                ls README.md docs/install/systemd.md grafana/alerts.yaml grafana/dashboard.json
+                test -x grafana/sites.sh
+                """.formatted(home));
+    }
+
+    @Test
+    @RequiresPrograms({"dpkg", "unshare", "nsenter", "setpriv", "git"})
+    void debianPackageUpgradesTheSnapshotVersion() throws Exception {
+        Path snapshot = Releases.source("423ecbbd").resolve("target/mqtt-dq.deb");
+        Files.copy(snapshot, directory.resolve("earlier.deb"));
+        enterDisposableSystem();
+        run(0, "dpkg --force-depends -i /earlier.deb; echo '# edited' >> /etc/mqtt-dq/bridges.conf");
+        assertThat(run(0, "dpkg-query -Wf '${Version}' mqtt-dq")).isEqualTo("0.1.0~SNAPSHOT");
+
+        run(0, "dpkg --force-depends --refuse-downgrade -i /mqtt-dq.deb");
+
+        assertThat(run(0, "mqtt-dq version")).startsWith("mqtt-dq " + VersionTest.projectVersion() + " ");
+        assertThat(run(0, "cat /etc/mqtt-dq/bridges.conf")).endsWith("# edited\n");
     }
 
     @Test
@@ -76,6 +171,9 @@ class PackagesIT {
                 .containsExactly("mqtt-dq:mqtt-dq 700", "root:mqtt-dq 640", "root:root 600");
         assertThat(run(0, "grep mqtt-dq /systemctl.log").lines()).containsExactly("try-restart mqtt-dq.service");
 
+        assertHasManualAndMonitoring("/opt/mqtt-dq");
+        assertCommandsReadTheServiceEnvironment();
+
         String command = run(0, "cat /usr/lib/systemd/system/mqtt-dq.service")
                 .replace("\\\n", "")
                 .replaceFirst("(?s).*\nExecStart=([^\n]*).*", "$1");
@@ -85,15 +183,41 @@ class PackagesIT {
         String data = run(0, "find /var/lib/mqtt-dq -type f | sort");
         run(0, "dpkg --force-depends -i /mqtt-dq.deb; dpkg --remove mqtt-dq; test ! -e /usr/bin/mqtt-dq");
         assertThat(run(0, "cat /etc/mqtt-dq/bridges.conf /systemctl.log")).contains(remote.address(), "disable --now");
-        run(0, "dpkg --purge mqtt-dq; test ! -e /etc/mqtt-dq/bridges.conf");
+        run(0, "touch /etc/mqtt-dq/bridges.conf.1.bak; dpkg --purge mqtt-dq; test ! -e /etc/mqtt-dq");
         assertThat(run(0, "find /var/lib/mqtt-dq -type f -user mqtt-dq | sort"))
                 .isNotEmpty()
                 .isEqualTo(data);
     }
 
+    /** A stand-in for Java prints the variables that the launcher passes. */
+    private void assertCommandsReadTheServiceEnvironment() throws IOException {
+        run(0, """
+                mkdir -p /fake/bin; printf '#!/bin/sh\\nenv\\n' > /fake/bin/java; chmod +x /fake/bin/java
+                cat >> /etc/mqtt-dq/environment <<'END'
+                SPRING_SECURITY_USER_PASSWORD=earlier
+                SPRING_SECURITY_USER_PASSWORD=a $(b) c=d
+                EMQXDQ_SINGLE='a \\ "b"'
+                EMQXDQ_DOUBLE="a \\"b\\" \\c"
+                SERVER_PORT=1
+                END
+                """);
+        String launcher = "unset SPRING_SECURITY_USER_PASSWORD; JAVA_HOME=/fake mqtt-dq ";
+
+        assertThat(run(0, launcher + "status").lines())
+                .contains(
+                        "SPRING_SECURITY_USER_PASSWORD=a $(b) c=d",
+                        "EMQXDQ_SINGLE=a \\ \"b\"",
+                        "EMQXDQ_DOUBLE=a \"b\" \\c",
+                        "SERVER_PORT=" + ports.get(0));
+        for (String arguments : List.of("", "--config=other.conf", "status --url=http://localhost:1")) {
+            assertThat(run(0, launcher + arguments)).doesNotContain("PASSWORD", "EMQXDQ_");
+        }
+    }
+
     /** A copy-on-write view of this machine in a private mount namespace, with a systemctl that only records its calls. */
     private void enterDisposableSystem() throws Exception {
         Programs.assumeInstalled(Programs.succeeds("unshare", "--mount", "true"), "unshare with root privileges");
+        Files.copy(Path.of("target", "mqtt-dq.deb"), directory.resolve("mqtt-dq.deb"));
         enter = List.of("unshare", "--mount");
         Process holder = shell("""
                 mkdir system; mount -t tmpfs tmpfs system; cd system; mkdir upper work root
@@ -103,7 +227,7 @@ class PackagesIT {
                 mkdir -p root/run/systemd/system
                 cp --remove-destination /etc/hosts root/etc
                 printf '#!/bin/sh\\necho "$@" >> /systemctl.log\\n' > systemctl; install systemctl root/usr/bin
-                cp "$TARGET/mqtt-dq.deb" root
+                cp ../*.deb root
                 echo ready; exec cat
                 """).start();
         processes.add(holder);
@@ -128,12 +252,7 @@ class PackagesIT {
                 mqtt-dq import mosquitto.conf > %s
                 """.formatted(local.port(), remote.address(), config));
         assertThat(run(0, "cat " + config)).contains(":" + local.port());
-        Path log = directory.resolve("service.log");
-        Process service =
-                shell("exec " + startCommand).redirectOutput(log.toFile()).start();
-        processes.add(service);
-        await().atMost(Duration.ofMinutes(3)).until(() -> Ports.accepts(ports.get(0)) || !service.isAlive());
-        assertThat(service.isAlive()).as(Files.readString(log)).isTrue();
+        Process service = startService(startCommand);
         await().untilAsserted(() -> run(0, "mqtt-dq status"));
 
         assertThat(run(0, "mqtt-dq verify to-cloud-out devices/verify"))
@@ -147,11 +266,24 @@ class PackagesIT {
         assertThat(service.onExit().join().exitValue()).isEqualTo(143);
     }
 
+    private Process startService(String command) throws IOException {
+        Path log = directory.resolve("service.log");
+        Process service = shell("exec " + command).redirectOutput(log.toFile()).start();
+        processes.add(service);
+        await().atMost(Duration.ofMinutes(3)).until(() -> Ports.accepts(ports.get(0)) || !service.isAlive());
+        assertThat(service.isAlive()).as(Files.readString(log)).isTrue();
+        return service;
+    }
+
     private String run(int exitCode, String script) throws IOException {
-        Process process = shell(script).start();
+        return run(exitCode, shell(script));
+    }
+
+    private static String run(int exitCode, ProcessBuilder shell) throws IOException {
+        Process process = shell.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.onExit().join().exitValue())
-                .as("%s%n%s", script, output)
+                .as("%s%n%s", shell.command(), output)
                 .isEqualTo(exitCode);
         return output;
     }
