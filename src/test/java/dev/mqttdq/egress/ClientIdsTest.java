@@ -43,9 +43,10 @@ class ClientIdsTest {
         String common = "emqx-dq-a-bridge-with-a-long-name-";
         Set<String> ids = new HashSet<>();
         for (String bridge : new String[] {"one-", "two-", "one", "1-"}) {
+            BridgeSettings settings = settings(ProtocolVersion.V3, common + bridge);
             for (String node : new String[] {"mqtt-dq-0", "mqtt-dq-1"}) {
                 for (int index = 0; index < 101; index++) {
-                    ids.add(id(ProtocolVersion.V3, common + bridge, node, index));
+                    ids.add(ClientIds.of(settings, node, index));
                 }
             }
         }
@@ -63,10 +64,13 @@ class ClientIdsTest {
     }
 
     private static String id(ProtocolVersion version, String prefix, @Nullable String node, int index) {
-        BridgeSettings settings = BridgeSettingsBuilder.to(1883)
+        return ClientIds.of(settings(version, prefix), node, index);
+    }
+
+    private static BridgeSettings settings(ProtocolVersion version, String prefix) {
+        return BridgeSettingsBuilder.to(1883)
                 .version(version)
                 .clientidPrefix(prefix)
                 .build(Path.of("queue"));
-        return ClientIds.of(settings, node, index);
     }
 }
