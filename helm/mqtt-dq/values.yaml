@@ -2,11 +2,13 @@
 enabled: true
 
 image:
+  # Image name, including the registry. No image is published; see docs/install/container.md
   repository: mqtt-dq
   # Defaults to the chart's appVersion.
   tag: ""
   # Image digest (sha256:…). Overrides the tag.
   digest: ""
+  # Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
 # Secrets with credentials for a private registry.
 imagePullSecrets: []
@@ -46,6 +48,7 @@ engine:
     sasl:
       # Secret with the key sasl.jaas.config. Empty disables SASL.
       secretName: ""
+      # SASL mechanism. It must match the login module in sasl.jaas.config.
       mechanism: SCRAM-SHA-512
     # Further Kafka client properties, such as {request.timeout.ms: 5000}. They are visible in the pod's variables.
     properties: {}
@@ -58,6 +61,7 @@ cluster:
 
 # On scale-down, a removed replica unsubscribes and delivers its backlog before it exits.
 drain:
+  # If false, a removed replica exits at once, and its backlog stays on its volume.
   enabled: true
   # Drain timeout. Remaining messages stay on the volume until the replica returns.
   deadlineSeconds: 60
@@ -79,6 +83,7 @@ config: |
   bridges {
     # to-cloud {
     #   remote = cloud
+    #   proto_ver = v5
     #   filter_topic = "devices/#"
     #   remote_topic = "site-1/${topic}"
     # }
@@ -114,7 +119,9 @@ queues:
       # Secret with tls.crt and tls.key. New connections use a renewed certificate. Empty disables TLS.
       secretName: ""
     service:
+      # Type of the queue Service. Use NodePort or LoadBalancer for consumers outside the cluster.
       type: ClusterIP
+      # Annotations of the queue Service.
       annotations: {}
       # Cluster or Local, if the type is not ClusterIP.
       externalTrafficPolicy: ""
@@ -135,25 +142,31 @@ secrets:
 
 # The volume of each replica. An upgrade that changes these values is refused.
 persistence:
-  # Allow buffer_pool_size * (max_total_bytes + seg_bytes) for each bridge, plus the message queues. To change it, see
+  # Volume size. To calculate it, see docs/operations/disk-sizing.md. To change it, see
   # docs/install/kubernetes.md#resize-the-volumes
   size: 10Gi
   # Defaults to the cluster's default StorageClass.
   storageClassName: ""
+  # Access modes of the volume claims.
   accessModes:
     - ReadWriteOnce
+  # Annotations of the volume claims.
   annotations: {}
 
 # The REST API and web UI, on port 8080.
 service:
+  # Type of the Service.
   type: ClusterIP
+  # Annotations of the Service.
   annotations: {}
 
-# The account of the pod.
+# The ServiceAccount of the pods.
 serviceAccount:
+  # Creates the ServiceAccount. If false, set name to an existing one.
   create: true
   # Defaults to the full name.
   name: ""
+  # Annotations of the ServiceAccount.
   annotations: {}
 rbac:
   # Allows the service to watch its ConfigMap, read its StatefulSet and create Events. Without these permissions,
@@ -169,32 +182,46 @@ shutdownTimeoutSeconds: 60
 # JVM options; -XX:+ExitOnOutOfMemoryError is always added. The defaults return unused memory to the operating system.
 jvmOptions: "-XX:MaxRAMPercentage=60 -XX:+UseSerialGC -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 -XX:+IgnoreUnrecognizedVMOptions -XX:TrimNativeHeapInterval=10000"
 
-# Container resources. Add about 5 MB of memory for each partition in use.
+# Container resources. A partition needs 16 KB of heap, and up to 100 KB when busy. The heap also limits the message
+# size; see docs/internals/architecture.md#memory
 resources:
   requests:
+    # CPU that the scheduler reserves. There is no CPU limit by default.
     cpu: 250m
+    # Memory that the scheduler reserves.
     memory: 512Mi
   limits:
+    # Memory limit. With the default jvmOptions, the heap can use 60% of it.
     memory: 512Mi
 
 # Meets the Restricted Pod Security Standard. The user ID matches the image.
 podSecurityContext:
+  # Refuses to start a container as root.
   runAsNonRoot: true
+  # User ID of the process.
   runAsUser: 10001
+  # Group ID of the process.
   runAsGroup: 10001
+  # Group that owns the volume, so that the service can write to it.
   fsGroup: 10001
+  # OnRootMismatch avoids changing the owner of every file at each start.
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile:
+    # The seccomp profile that filters system calls.
     type: RuntimeDefault
 # The container writes only to /data and /tmp.
 containerSecurityContext:
+  # Whether a process can gain privileges, for example through setuid.
   allowPrivilegeEscalation: false
+  # Mounts the image read-only.
   readOnlyRootFilesystem: true
   capabilities:
+    # Linux capabilities to drop. The service needs none.
     drop:
       - ALL
 
 podDisruptionBudget:
+  # Creates a PodDisruptionBudget.
   enabled: true
   # Maximum number of pods evicted at a time. 0 blocks node drains. Unready pods can always be evicted.
   maxUnavailable: 1
@@ -202,6 +229,7 @@ podDisruptionBudget:
 # Allows ingress only from the listed NetworkPolicy peers and between replicas. An empty list allows none;
 # "namespaceSelector: {}" allows the whole cluster.
 networkPolicy:
+  # Creates a NetworkPolicy.
   enabled: false
   # Peers that may use the REST API and web UI.
   apiFrom: []
@@ -214,23 +242,29 @@ networkPolicy:
 
 # For the Prometheus operator.
 serviceMonitor:
+  # Creates a ServiceMonitor that scrapes every replica.
   enabled: false
+  # Scrape interval.
   interval: 30s
   # Labels by which your Prometheus selects it.
   labels: {}
 
 # The alert rules of grafana/alerts.yaml, for the Prometheus operator.
 prometheusRule:
+  # Creates a PrometheusRule.
   enabled: false
   # Labels by which your Prometheus selects it.
   labels: {}
 
 # grafana/dashboard.json as a ConfigMap, for the sidecar of the Grafana chart.
 dashboard:
+  # Creates the ConfigMap.
   enabled: false
   # Labels by which the sidecar selects it.
   labels:
+    # The sidecar's default label.
     grafana_dashboard: "1"
+  # Annotations of the ConfigMap, such as the sidecar's folder annotation.
   annotations: {}
 
 # "helm test" checks that every replica is ready and accepted its configuration and, given a login Secret, that the
@@ -252,9 +286,11 @@ podLabels: {}
 nodeSelector: {}
 # Replicas prefer separate nodes unless this contains a podAntiAffinity.
 affinity: {}
+# Tolerations of the pods.
 tolerations: []
 # How replicas spread over nodes and zones.
 topologySpreadConstraints: []
+# PriorityClass of the pods.
 priorityClassName: ""
 # Additional arguments, such as --logging.structured.format.console=ecs.
 extraArgs: []

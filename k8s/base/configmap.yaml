@@ -22,6 +22,7 @@ data:
     bridges {
       # to-cloud {
       #   remote = cloud
+      #   proto_ver = v5
       #   filter_topic = "devices/#"
       #   remote_topic = "site-1/${topic}"
       # }

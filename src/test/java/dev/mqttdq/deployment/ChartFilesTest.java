@@ -28,6 +28,13 @@ class ChartFilesTest {
         expect(PAGE, values().inPage(Files.readString(PAGE)));
     }
 
+    @Test
+    void everyValueHasADescription() throws IOException {
+        assertThat(values().all())
+                .filteredOn(value -> !value.isGroup() && value.comment().isEmpty())
+                .isEmpty();
+    }
+
     /** Copies, since Helm reads nothing outside of a chart and complains about links at each call. */
     @ParameterizedTest
     @ValueSource(strings = {"alerts.yaml", "dashboard.json"})
