@@ -610,7 +610,7 @@
 
   <profiles>
     <profile>
-      <!-- Checks the formatting, and compiles with Error Prone and NullAway. Use it with "clean": compiled files are not checked again. -->
+      <!-- Checks the formatting, and compiles with Error Prone and NullAway. .ci/lint runs it on a fresh copy, because compiled files are not checked again. -->
       <id>lint</id>
       <build>
         <plugins>
