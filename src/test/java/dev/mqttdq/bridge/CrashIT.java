@@ -32,7 +32,6 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ExtendWith(OutputCaptureExtension.class)
-@Tag("slow")
 class CrashIT {
 
     private static final int KILLS = Integer.getInteger("crash.kills", 2);
@@ -70,6 +69,7 @@ class CrashIT {
     }
 
     @Test
+    @Tag("slow")
     void receivedAndNotStored(CapturedOutput output) {
         ServiceProcess.Builder builder = service("received");
         String[] topics = topics("received");
@@ -167,6 +167,7 @@ class CrashIT {
     }
 
     @Test
+    @Tag("slow")
     void exactlyOnceMessagesOverTwoKillsAndFiveCuts(CapturedOutput output) {
         ServiceProcess.Builder builder = service("qos2");
         String[] topics = topics("qos2");

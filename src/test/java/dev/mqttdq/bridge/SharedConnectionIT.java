@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -55,6 +56,7 @@ class SharedConnectionIT {
     }
 
     @Test
+    @Tag("slow")
     void onlyTheMessageAtWhichTheRemoteHangsUpIsSetAside() {
         remote.on(
                 PUBLISH, exchange -> (exchange.packet().retain() ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));

@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -112,6 +113,7 @@ class DrainCommandIT {
     }
 
     @Test
+    @Tag("slow")
     void drainsAPodThatIsScaledAwayOnly() {
         KubernetesMockServer kubernetes = new KubernetesMockServer(false);
         kubernetes.init();

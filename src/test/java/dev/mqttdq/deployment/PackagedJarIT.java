@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.jar.JarFile;
 import java.util.zip.ZipEntry;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -93,6 +94,7 @@ class PackagedJarIT {
 
     /** As the image, the chart and the service unit have it: half a service would be worse than none. */
     @Test
+    @Tag("slow")
     void endsWhenItIsOutOfMemory() throws IOException {
         List<String> image =
                 Dockerfile.read(Path.of("Dockerfile")).last("ENTRYPOINT").array();
