@@ -207,13 +207,16 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         Configuration now = configuration;
         BridgeSettings settings = settings();
         String shareGroup = now.cluster().enabled() ? now.shareGroup(settings) : null;
-        return LocalSubscription.of(
+        LocalSubscription subscription = LocalSubscription.of(
                 name,
                 settings.renamedFrom(),
                 settings.source(),
                 new Selection(settings.filterTopic(), settings.excluded(), settings.maxHops(), settings.site()),
                 new Instance(now.nodeName(), shareGroup),
                 context.sessions());
+        return now.subscribersWithClientIdOf(settings.source()).size() > 1
+                ? subscription.sharingClientId(context.sessions())
+                : subscription;
     }
 
     @Override

@@ -273,6 +273,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
                 return;
             }
             RenewedFiles.watch(broker, runtime, session::reconnect);
+            network.setSharedWill(broker, will);
             session.start();
         }
 
@@ -355,6 +356,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
             } else {
                 session.stop();
             }
+            network.setSharedWill(broker, null);
         }
     }
 }

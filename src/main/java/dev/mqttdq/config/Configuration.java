@@ -82,4 +82,15 @@ public record Configuration(
                                 bridge.filterTopic().widest()));
         return doubled ? cluster.shareGroup() + "." + bridge.name() : cluster.shareGroup();
     }
+
+    /** The enabled bridges that subscribe with this broker's exact client ID; none if it has no such ID. */
+    public List<BridgeSettings> subscribersWithClientIdOf(BrokerSettings broker) {
+        String clientId = broker.link().clientid();
+        return clientId == null
+                ? List.of()
+                : bridges.values().stream()
+                        .filter(bridge -> bridge.enable()
+                                && clientId.equals(bridge.source().link().clientid()))
+                        .toList();
+    }
 }

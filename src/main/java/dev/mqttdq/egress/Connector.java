@@ -1,14 +1,12 @@
 package dev.mqttdq.egress;
 
 import dev.mqttdq.config.BridgeSettings;
-import dev.mqttdq.config.Profile;
 import dev.mqttdq.egress.flow.AckTimeout;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.FlowControl;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.InflightWindow;
 import dev.mqttdq.egress.flow.LinkShare;
-import dev.mqttdq.egress.flow.RateLimit;
 import dev.mqttdq.egress.retry.PoisonDetector;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.RetryAdvice;
@@ -16,6 +14,7 @@ import dev.mqttdq.egress.retry.RetryPolicy;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
@@ -32,6 +31,7 @@ import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.mqtt.SessionSettings;
 import dev.mqttdq.mqtt.SupervisedSession;
 import dev.mqttdq.mqtt.TakeoverDetector;
+import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
@@ -130,10 +130,9 @@ final class Connector implements SessionListener<PublishingConnection> {
         Lane lane = shared.runtime().network().lane();
         loop = lane.loopOfBridge(
                 settings.name(), "connector-" + index, shared.runtime().loop()::nanoTime);
-        Profile.Limits profile = settings.remote().limits();
         window = new InflightWindow(settings.maxInflight());
         link = shared.sending().links().join(settings);
-        flow = new FlowControl(window, link, new RateLimit(profile == null ? 0 : profile.rate()), bridgeRate, now());
+        flow = new FlowControl(window, link, bridgeRate, now());
         resumption = new SessionResumption(settings);
         ackTimeout = new AckTimeout(settings.ackTimeout());
         poison = new PoisonDetector(now());
@@ -188,7 +187,8 @@ final class Connector implements SessionListener<PublishingConnection> {
     void pause(boolean paused) {
         this.paused = paused;
         whenIdle(() -> {
-            if (this.paused && window.size() == 0) {
+            if (this.paused) {
+                abandonSession("the bridge is paused");
                 feeds.forEach(PartitionFeed::rewind);
                 snapshot = takeSnapshot();
             }
@@ -219,6 +219,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         if (window.size() == 0 || connection == null) {
             task.run();
         } else {
+            connection.confirmQos0();
             loop.schedule(IDLE_CHECK, () -> whenIdle(task));
         }
     }
@@ -272,14 +273,12 @@ final class Connector implements SessionListener<PublishingConnection> {
 
     @Override
     public void connected(PublishingConnection connection, Connack connack) {
+        if (inflight().stream().anyMatch(this::hasExpired)) {
+            abandonSession("an interrupted message has expired");
+        }
         SessionResumption.Action action = resumption.connected(session.server(), connack);
-        if (action != SessionResumption.Action.RESUME && window.size() > 0) {
-            log.warn(
-                    "{}: the session at the remote cannot be resumed; {} messages may be duplicated",
-                    settings.name(),
-                    window.size());
-            requeueInflight(new PublishFailure(
-                    PublishFailure.Kind.INTERRUPTED, new RemoteException(Reason.CONNECTION_LOST, "session lost")));
+        if (action != SessionResumption.Action.RESUME) {
+            abandonSession("the remote no longer has it, or has other limits");
         }
         if (action == SessionResumption.Action.RECONNECT) {
             replaceConnection();
@@ -289,8 +288,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         connectedAt = now();
         ackTimeout.restart();
         bytesCounted = 0;
-        Profile.Limits profile = settings.remote().limits();
-        limits = profile == null ? connack : connack.within(profile);
+        limits = connack;
         window.open(limits);
         poison.connected(now());
         takeovers.connected(now());
@@ -318,8 +316,12 @@ final class Connector implements SessionListener<PublishingConnection> {
         takeovers.disconnected(reason, explained, now());
         if (connection == null) {
             outcomes.countRetries(Reason.CONNECT_FAILED, 1);
-            resumption.connectFailed();
-            poison.reset(now());
+            if (!resumption.connectFailed(reason)) {
+                abandonSession(String.valueOf(reason.getMessage()));
+            }
+            if (!reason.isOwnReconnect() && !reason.isFailedSessionCheck()) {
+                poison.reset(now());
+            }
         } else {
             connection = null;
             outcomes.countRetries(
@@ -334,6 +336,30 @@ final class Connector implements SessionListener<PublishingConnection> {
         }
         state = isConnectedState() || state == State.RESUMING || state == State.GATED ? State.CONNECTING : state;
         snapshot = takeSnapshot();
+    }
+
+    /** Requeues the messages that were kept in flight for a resumed session. Call it while disconnected. */
+    private void abandonSession(String why) {
+        if (window.size() > 0) {
+            log.warn(
+                    "{}: the session at the remote is not resumed ({}); {} messages may be duplicated",
+                    settings.name(),
+                    why,
+                    window.size());
+            resumption.abandon();
+            requeueInflight(new PublishFailure(
+                    PublishFailure.Kind.INTERRUPTED, new RemoteException(Reason.CONNECTION_LOST, "session lost")));
+        }
+    }
+
+    private boolean hasExpired(Delivery delivery) {
+        return outgoing(delivery.stored()) instanceof Outgoing.Impossible impossible
+                && (impossible.reason() == DropReason.EXPIRED || impossible.reason() == DropReason.TOO_OLD);
+    }
+
+    private Outgoing outgoing(StoredMessage stored) {
+        return Outgoing.of(
+                stored.message(), settings, limits, shared.runtime().wallClock().millis());
     }
 
     private void replaceConnection() {
@@ -358,7 +384,8 @@ final class Connector implements SessionListener<PublishingConnection> {
                     .max()
                     .ifPresent(ackTimeout::timedOut);
         }
-        boolean resumable = !poison.isSearching()
+        boolean resumable = !paused
+                && !poison.isSearching()
                 && !hasSuspects()
                 && inflight.stream().anyMatch(delivery -> delivery.publish().qos() == Qos.EXACTLY_ONCE);
         if (!resumable || !resumption.suspend()) {
@@ -373,6 +400,9 @@ final class Connector implements SessionListener<PublishingConnection> {
 
     /** Only a message that was alone in flight can be blamed. Of several, each is sent alone next time if the failure looks repeatable. */
     private PublishFailure.Kind attribute(RemoteException reason, List<Delivery> inflight) {
+        if (reason.isOwnReconnect()) {
+            return PublishFailure.Kind.INTERRUPTED;
+        }
         if (reason.isBrokerFault()) {
             poison.reset(now());
         } else if (inflight.size() == 1 && !reason.isOfOthers()) {
@@ -394,13 +424,11 @@ final class Connector implements SessionListener<PublishingConnection> {
     /** An attempt leaves the window; the retry advice decides on its message next. */
     void completed(Delivery delivery, @Nullable PublishFailure failure) {
         long now = now();
-        window.remove(delivery.publish());
+        window.remove(delivery.publish(), delivery.isWrittenQos0());
         if (failure == null) {
             lastProgress = now;
         }
-        boolean responded = failure == null
-                ? delivery.needsAcknowledgement()
-                : failure.cause().reason() == Reason.REASON_CODE;
+        boolean responded = failure == null || failure.cause().reason() == Reason.REASON_CODE;
         delivery.leaveLink(responded);
         if (responded) {
             resumption.acknowledged();
@@ -409,10 +437,12 @@ final class Connector implements SessionListener<PublishingConnection> {
             session.proved();
             poison.acknowledged(delivery.stored(), delivery.sentAtNanos(), now);
             ackTimeout.acknowledged(delivery.publish().payload().length, now - delivery.sentAtNanos());
-        } else if (failure == null && poison.isSearching()) {
-            poison.removed(delivery.stored());
         }
         pumpTask.runSoon();
+    }
+
+    void qos0Written() {
+        window.qos0Written();
     }
 
     void leftLink(LinkShare.Sent sent, boolean acknowledged) {
@@ -461,8 +491,19 @@ final class Connector implements SessionListener<PublishingConnection> {
             }
             fillWindow(current);
         }
+        if (current != null && window.awaitsOnlyConfirmation() && isWaitingForConfirmation()) {
+            current.confirmQos0();
+        }
         accountForBatch(publishing);
         snapshot = takeSnapshot();
+    }
+
+    /** Whether sending cannot continue before the written QoS 0 messages are settled. */
+    private boolean isWaitingForConfirmation() {
+        return !isConnectedState()
+                || poison.isSearching()
+                || hasSuspects()
+                || feeds.stream().anyMatch(PartitionFeed::awaitsSettlement);
     }
 
     private void accountForBatch(boolean publishing) {
@@ -475,7 +516,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         long written = connection == null ? 0 : connection.bytesSent() - bytesCounted;
         bytesCounted += written;
         shared.sending().bytesSent().add(written);
-        flow.classify(backlogged, outOfMemory, now());
+        flow.classify(backlogged, outOfMemory, connection != null && connection.isRateLimited(), now());
         link.endBatch(written, backlogged, now());
         flowStats = connection == null ? FlowStats.NONE : flow.stats();
     }
@@ -514,8 +555,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         if (stored == null) {
             return false;
         }
-        Outgoing outgoing = Outgoing.of(
-                stored.message(), settings, limits, shared.runtime().wallClock().millis());
+        Outgoing outgoing = outgoing(stored);
         if (outgoing instanceof Outgoing.Impossible impossible) {
             outcomes.drop(feed, stored, impossible.reason(), 0, impossible.detail());
         } else if (outgoing instanceof Outgoing.Send send) {
@@ -547,6 +587,9 @@ final class Connector implements SessionListener<PublishingConnection> {
             return;
         }
         loop.schedule(SCAN, this::scan);
+        if (connection == null && feeds.stream().anyMatch(PartitionFeed::blocksOthers)) {
+            abandonSession("other messages need the memory");
+        }
         feeds.forEach(PartitionFeed::acquitIfEmpty);
         Delivery oldest = feeds.stream()
                 .flatMap(feed -> feed.inflight().values().stream().limit(1))

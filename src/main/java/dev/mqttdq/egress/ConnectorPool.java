@@ -4,7 +4,7 @@ import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.SslSettings.Verify;
 import dev.mqttdq.egress.Connector.Shared;
 import dev.mqttdq.egress.flow.FlowStats;
-import dev.mqttdq.egress.flow.RateLimit;
+import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.ConnectionLog;
 import dev.mqttdq.mqtt.RenewedFiles;

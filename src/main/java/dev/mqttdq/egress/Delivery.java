@@ -26,8 +26,9 @@ final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteExcepti
     private final OutboundPublish publish;
     private final AttemptHistory.Past past;
     private final LinkShare.Sent sent;
-    private final PublishExchange exchange = new PublishExchange(() -> leaveLink(true));
+    private final PublishExchange exchange = new PublishExchange(this::transferred);
     private boolean onLink = true;
+    private boolean writtenQos0;
 
     /** Null once the attempt is complete. */
     private @Nullable BiConsumer<PublishAttempt, @Nullable PublishFailure> observer;
@@ -67,20 +68,29 @@ final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteExcepti
         return sent.atNanos();
     }
 
-    /** Frees the message's share of the link. A QoS 2 message does so at PUBREC. */
+    /** A QoS 2 message has its PUBREC, or a QoS 0 message is written. */
+    private void transferred() {
+        if (observer != null && publish.qos() == Qos.AT_MOST_ONCE && !writtenQos0) {
+            writtenQos0 = true;
+            connector.qos0Written();
+        }
+        leaveLink(true);
+    }
+
+    boolean isWrittenQos0() {
+        return writtenQos0;
+    }
+
+    /** Frees the message's share of the link. QoS 0 gives no round-trip time, because its confirmation is delayed. */
     void leaveLink(boolean acknowledged) {
         if (onLink) {
             onLink = false;
-            connector.leftLink(sent, acknowledged);
+            connector.leftLink(sent, acknowledged && publish.qos() != Qos.AT_MOST_ONCE);
         }
     }
 
     PublishExchange exchange() {
         return exchange;
-    }
-
-    boolean needsAcknowledgement() {
-        return publish.qos() != Qos.AT_MOST_ONCE;
     }
 
     /** The connection's result callback. */

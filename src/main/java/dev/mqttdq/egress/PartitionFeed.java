@@ -272,6 +272,16 @@ final class PartitionFeed {
         memory.clear();
     }
 
+    /** Whether it holds shared memory that another partition is waiting for. */
+    boolean blocksOthers() {
+        return memory.blocksOthers();
+    }
+
+    /** Whether it needs a settlement before it can offer some of its messages. */
+    boolean awaitsSettlement() {
+        return parked.waiting() > 0 || isOutOfMemory() || blocksOthers();
+    }
+
     /** Whether messages wait on disk only for lack of memory. */
     boolean isOutOfMemory() {
         return memory.available() <= 0 && queue.snapshot().buffered() > 0;

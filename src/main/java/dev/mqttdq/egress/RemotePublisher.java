@@ -26,11 +26,7 @@ public final class RemotePublisher extends AbstractReplyProducingMessageHandler 
     protected @Nullable Object handleRequestMessage(Message<?> message) {
         Deliveries deliveries = (Deliveries) message.getPayload();
         for (Delivery delivery : deliveries.attempts()) {
-            if (deliveries.alone()) {
-                deliveries.connection().publishAlone(delivery.publish(), delivery.exchange(), delivery);
-            } else {
-                deliveries.connection().publish(delivery.publish(), delivery.exchange(), delivery);
-            }
+            deliveries.connection().publish(delivery.publish(), delivery.exchange(), deliveries.alone(), delivery);
         }
         return null;
     }

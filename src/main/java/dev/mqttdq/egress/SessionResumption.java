@@ -5,13 +5,16 @@ import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionOptions;
+import dev.mqttdq.mqtt.RemoteException;
+import dev.mqttdq.mqtt.SessionMarker;
 import dev.mqttdq.mqtt.SessionSettings;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a connector resumes its session ({@code remote_session = persistent}). A session is resumed only to complete the
- * exchanges that a disconnect interrupted. New messages always use a session that started empty: a broker that still held one of their
- * packet IDs, after our restart or its own, would acknowledge and discard them. Belongs to the connector's loop.
+ * exchanges that a disconnect interrupted, and only if its {@link SessionMarker} proves that it is the same one. New messages always use
+ * a session that started empty: a broker that still held one of their packet IDs, after our restart or its own, would acknowledge and
+ * discard them. Belongs to the connector's loop.
  */
 final class SessionResumption {
 
@@ -28,7 +31,7 @@ final class SessionResumption {
         RECONNECT
     }
 
-    private enum Next {
+    private enum Step {
         CLEAN_START,
         /** MQTT 3.1.1 needs one connection to discard a session and another to create a persistent one. */
         CREATE,
@@ -37,7 +40,16 @@ final class SessionResumption {
 
     private final boolean enabled;
     private final boolean v5;
-    private Next next = Next.CLEAN_START;
+    private Step next = Step.CLEAN_START;
+    /** The step of the current attempt, which differs from {@link #next} after {@link #abandon}. */
+    private Step requested = Step.CLEAN_START;
+
+    private @Nullable SessionMarker requestedMarker;
+    /** Null if the current session has none, and so cannot be resumed. */
+    private @Nullable String markerTopic;
+    /** Set for one session after the broker closed the connection on a marker, so that the bridge still publishes. */
+    private boolean skipMarker;
+
     private @Nullable ServerAddress sessionServer;
     private @Nullable Connack sessionLimits;
     private int fruitlessResumes;
@@ -47,38 +59,64 @@ final class SessionResumption {
         v5 = settings.protoVer() == ProtocolVersion.V5;
     }
 
-    /** Adapts the settings of a clean session for the next attempt. */
+    /** Begins an attempt, and adapts the settings of a clean session for it. */
     SessionSettings apply(SessionSettings clean) {
-        if (!enabled || (next == Next.CLEAN_START && !v5)) {
+        requested = next;
+        requestedMarker = null;
+        if (!enabled || (next == Step.CLEAN_START && !v5)) {
             return clean;
         }
+        if (!skipMarker) {
+            requestedMarker = SessionMarker.expecting(next == Step.RESUME ? markerTopic : null);
+        }
         return clean.withSessionExpiry(clean.broker().sessionExpiry())
-                .with(clean.options().with(ConnectionOptions.Feature.CLEAN_START, next == Next.CLEAN_START));
+                .with(clean.options()
+                        .with(ConnectionOptions.Feature.CLEAN_START, next == Step.CLEAN_START)
+                        .withMarker(requestedMarker));
     }
 
     Action connected(ServerAddress server, Connack connack) {
-        Next requested = next;
-        boolean unchanged =
-                server.equals(sessionServer) && connack.withoutSession().equals(sessionLimits);
+        boolean resumable = next == Step.RESUME
+                && server.equals(sessionServer)
+                && connack.withoutSession().equals(sessionLimits);
         sessionServer = server;
         sessionLimits = connack.withoutSession();
-        next = enabled && !v5 && requested == Next.CLEAN_START ? Next.CREATE : Next.CLEAN_START;
-        if (requested == Next.RESUME && connack.sessionPresent()) {
+        next = enabled && !v5 && requested == Step.CLEAN_START ? Step.CREATE : Step.CLEAN_START;
+        if (requested == Step.RESUME && connack.sessionPresent()) {
             fruitlessResumes++;
-            return unchanged ? Action.RESUME : Action.RECONNECT;
+            return resumable ? Action.RESUME : Action.RECONNECT;
         }
-        return next == Next.CREATE ? Action.RECONNECT : Action.PUBLISH;
+        if (next == Step.CREATE) {
+            return Action.RECONNECT;
+        }
+        markerTopic = requestedMarker == null ? null : requestedMarker.fresh();
+        skipMarker = false;
+        return Action.PUBLISH;
     }
 
-    /** The next attempt may reach a different server, whose session has not been discarded. */
-    void connectFailed() {
-        next = next == Next.CREATE ? Next.CLEAN_START : next;
+    /** Returns whether the interrupted exchanges can still be resumed. */
+    boolean connectFailed(RemoteException reason) {
+        if (reason.isFailedSessionCheck() && requested == Step.RESUME) {
+            fruitlessResumes++;
+        } else if (reason.isFailedSessionCheck()) {
+            skipMarker = true;
+        }
+        // After CREATE, the next attempt may reach a different server, whose session has not been discarded.
+        if (reason.isFailedSessionCheck() || next == Step.CREATE) {
+            next = Step.CLEAN_START;
+        }
+        return next == Step.RESUME;
     }
 
     /** The connection closed with QoS 2 messages in flight. Returns whether to keep them for a resumed session. */
     boolean suspend() {
-        next = enabled && fruitlessResumes < MAX_FRUITLESS_RESUMES ? Next.RESUME : Next.CLEAN_START;
-        return next == Next.RESUME;
+        next = markerTopic != null && fruitlessResumes < MAX_FRUITLESS_RESUMES ? Step.RESUME : Step.CLEAN_START;
+        return next == Step.RESUME;
+    }
+
+    /** The interrupted messages were requeued, so their session must be discarded. */
+    void abandon() {
+        next = next == Step.RESUME ? Step.CLEAN_START : next;
     }
 
     void acknowledged() {

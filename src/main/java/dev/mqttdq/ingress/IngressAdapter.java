@@ -463,6 +463,15 @@ public final class IngressAdapter extends MessageProducerSupport {
         }
 
         @Override
+        public void lost(String topic) {
+            discard(
+                    DropReason.OVERFLOW,
+                    topic,
+                    "it could not be stored, and the shared connection had to keep reading for its other users",
+                    "Publish with QoS 1 and keep " + subscription.source().key() + ".session_expiry_s above 0");
+        }
+
+        @Override
         public void sessionCreated() {
             unreleased.clear();
         }

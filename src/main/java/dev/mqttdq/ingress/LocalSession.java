@@ -66,6 +66,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     private final Network network;
     private final SessionChecks checks;
     private final TakeoverDetector takeovers;
+    private final Membership membership;
     private final ResumedBacklog backlog = new ResumedBacklog();
     private int disconnects;
     private boolean retainedWanted;
@@ -94,7 +95,12 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
             MessageListener consumer) {
         network = runtime.network();
         checks = new SessionChecks(subscription, messages.monitor());
-        takeovers = new TakeoverDetector(subscription.clientId());
+        takeovers = new TakeoverDetector(subscription.wireClientId());
+        membership = new Membership(
+                subscription.clientId(),
+                subscription.source().server(),
+                notes,
+                subscription.wanted().filter());
         this.subscription = subscription;
         this.notes = notes;
         this.messages = messages;
@@ -103,13 +109,21 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
                         new ConnectionLog(subscription.bridge(), loop::nanoTime),
                         loop,
                         runtime.network().lane(),
-                        () -> subscription.sessionSettings(
-                                emptied ? Duration.ZERO : subscription.source().sessionExpiry()),
+                        () -> subscription.sessionSettings(sessionExpiry()),
+                        membership,
                         handOver,
                         subscription.source().isLocal() ? BackOff.ofLocalBroker() : new BackOff(),
                         this,
                         consumer)
                 .guardedBy(runtime.lease());
+    }
+
+    /** Zero ends the drained session, unless other bridges still subscribe in it. */
+    private Duration sessionExpiry() {
+        BrokerSettings source = subscription.source();
+        return emptied && !notes.hasOtherMembers(subscription.clientId(), source.server())
+                ? Duration.ZERO
+                : source.sessionExpiry();
     }
 
     IngressState state() {
@@ -181,6 +195,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     void leave() {
         if (presence == Presence.STAYING) {
             presence = Presence.LEAVING;
+            membership.setLeaving(true);
             tell(state.connected(), false, current == null ? state.problem() : null);
             if (current != null) {
                 beginWith(current);
@@ -191,6 +206,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     void stay() {
         if (presence != Presence.STAYING) {
             presence = Presence.STAYING;
+            membership.setLeaving(false);
             if (emptied) {
                 emptied = false;
                 session.stop();
@@ -293,6 +309,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     /** Called once a second. */
     void check() {
         checkForTakeover();
+        checks.blockedBy(current == null ? List.of() : current.blockedBy());
         int limit = backlog.sample(messages.arrivals());
         if (limit > 0 && !messages.dropWatch().hasCounter()) {
             checks.backlogReached(limit);

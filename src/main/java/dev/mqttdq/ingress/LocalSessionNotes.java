@@ -4,12 +4,14 @@ import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.StoredProperties;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,18 +37,55 @@ public final class LocalSessionNotes {
     /** The bridge of a version 1 entry, until one claims it by its client ID. */
     private static final String UNCLAIMED = "";
 
-    private final StoredProperties notes;
+    private final SessionEntries notes;
     private final DropBaselines dropBaselines;
     private volatile BooleanSupplier mayUnsubscribe = () -> true;
     private Map<String, List<String>> clientIdsByBridge = Map.of();
     private long indexedModifications = -1;
+    /** Bridge names by session key, for each server and client ID. A copy, because I/O threads must not wait for the catalog. */
+    private volatile Map<List<String>, Map<String, String>> sharedSessions = Map.of();
 
     public LocalSessionNotes(Catalog catalog, String key) {
         dropBaselines = new DropBaselines(catalog, key + ".drops");
         // A session works without its entry; only a later change of its filter might not be noticed.
-        notes = new StoredProperties(
-                catalog, key, VERSION, reason -> log.warn("Cannot save the broker sessions: {}", reason));
-        notes.migrate(LocalSessionNotes::migrate);
+        Consumer<String> onFailure = reason -> log.warn("Cannot save the broker sessions: {}", reason);
+        StoredProperties main = new StoredProperties(catalog, key, VERSION, onFailure);
+        main.migrate(LocalSessionNotes::migrate);
+        notes = new SessionEntries(main, catalog, key, onFailure);
+        indexSharedSessions();
+    }
+
+    /** The bridges, by session key, that subscribe with the client ID of this key; empty for a bridge that never shared it. */
+    Map<String, String> members(String key, String server) {
+        return sharedSessions.getOrDefault(List.of(server, SessionEntries.clientId(key)), Map.of());
+    }
+
+    /** Whether a clean start would also end the session of another bridge. */
+    boolean hasOtherMembers(String key, String server) {
+        return members(key, server).keySet().stream().anyMatch(member -> !member.equals(key));
+    }
+
+    private void indexSharedSessions() {
+        Map<List<String>, Map<String, String>> index = new HashMap<>();
+        for (String shared : notes.sharedNames()) {
+            String clientId = SessionEntries.clientId(shared);
+            for (String key : List.of(shared, clientId)) {
+                List<String> lines = lines(key);
+                if (lines.size() > BRIDGE) {
+                    index.computeIfAbsent(List.of(lines.get(0), clientId), any -> new HashMap<>())
+                            .put(key, lines.get(BRIDGE));
+                }
+            }
+        }
+        sharedSessions = index;
+    }
+
+    /** Every filter to which this session may be subscribed. */
+    synchronized List<String> filters(String key) {
+        return lines(key).stream()
+                .skip(BRIDGE + 1)
+                .map(LocalSessionNotes::filter)
+                .toList();
     }
 
     /** Keeps the filters of other configurations subscribed while another instance may still want them. */
@@ -201,6 +240,7 @@ public final class LocalSessionNotes {
     synchronized void ended(String clientId) {
         dropBaselines.remove(clientId);
         notes.put(clientId, null);
+        indexSharedSessions();
     }
 
     /** Client ids of sessions at this server that belong to none of the bridges of these. */
@@ -248,5 +288,6 @@ public final class LocalSessionNotes {
 
     private void put(String clientId, List<String> lines) {
         notes.put(clientId, String.join("\n", lines));
+        indexSharedSessions();
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param bridge the bridge's name
  * @param wanted what the bridge takes
- * @param clientId the session's name at the broker: one that each instance has for itself
+ * @param clientId the session's key in the {@link SessionEntries}; unique to this instance. See {@link #wireClientId}.
  * @param shareGroup the group of instances that share the messages (MQTT 5.0 section 4.8.2); null where this one is alone
  * @param targetClientId differs from {@code clientId} until a {@link SessionHandover} has finished
  */
@@ -68,13 +68,12 @@ public record LocalSubscription(
                 prefix(source) + bridge + (instance.shareGroup() == null ? "" : "-" + ClientIdHash.of(instance.node()));
         String exact = source.link().clientid();
         if (exact != null) {
-            return new LocalSubscription(
-                    bridge,
-                    source,
-                    wanted,
-                    sessions.claim(bridge, formerly, source.server()).orElse(exact),
-                    null,
-                    exact);
+            String known = sessions.claim(bridge, formerly, source.server()).orElse(exact);
+            String target = sessions.clientIds(bridge, source.server()).stream()
+                    .filter(key -> SessionEntries.clientId(key).equals(exact))
+                    .findFirst()
+                    .orElse(exact);
+            return new LocalSubscription(bridge, source, wanted, known, null, target);
         }
         String clientId =
                 sessions.claim(bridge, formerly, source.server()).orElseGet(() -> sessions.free(name, bridge));
@@ -84,6 +83,21 @@ public record LocalSubscription(
                 .orElseGet(() -> sessions.free(name, bridge));
         return new LocalSubscription(
                 bridge, source, wanted, clientId, siteGroup(instance.shareGroup(), source, wanted), target);
+    }
+
+    /** For one of several bridges that subscribe with an exact client ID: each needs a session key of its own. */
+    public LocalSubscription sharingClientId(LocalSessionNotes sessions) {
+        if (sessions.clientIds(bridge, source.server()).contains(targetClientId)) {
+            return this;
+        }
+        String key = sessions.free(SessionEntries.sharedKey(targetClientId, bridge), bridge);
+        boolean hasSession = !sessions.clientIds(bridge, source.server()).isEmpty();
+        return new LocalSubscription(bridge, source, wanted, hasSession ? clientId : key, shareGroup, key);
+    }
+
+    /** The client ID as the broker knows it. */
+    String wireClientId() {
+        return SessionEntries.clientId(clientId);
     }
 
     /** The client ID of the session that a bridge, configured or not, has at a broker. */
@@ -112,7 +126,7 @@ public record LocalSubscription(
 
     /** Loop prevention relies on user properties, so it rules out the fallback to MQTT 3.1.1. */
     SessionSettings sessionSettings(Duration expiry) {
-        SessionSettings settings = SessionSettings.ofReceiver(source, clientId, expiry);
+        SessionSettings settings = SessionSettings.ofReceiver(source, wireClientId(), expiry);
         return wanted.site() == null && wanted.maxHops() == 0
                 ? settings
                 : settings.with(settings.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, false));

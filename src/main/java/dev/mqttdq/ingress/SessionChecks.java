@@ -8,6 +8,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.SharedSubscriptionProbe;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Compares what the source broker grants with what was requested, and reports the differences. */
@@ -22,7 +23,7 @@ record SessionChecks(LocalSubscription subscription, SourceMonitor monitor) {
                     Kind.SESSION_LOST,
                     true,
                     "%s no longer has the session '%s', so messages published while it was disconnected are lost"
-                            .formatted(source.called(), Printable.of(subscription.clientId())),
+                            .formatted(source.called(), Printable.of(subscription.wireClientId())),
                     "Enable persistence at the broker, and keep %s.session_expiry_s and the broker's own limit above the longest outage"
                             .formatted(source.key()));
         }
@@ -83,6 +84,20 @@ record SessionChecks(LocalSubscription subscription, SourceMonitor monitor) {
                     true,
                     conflict,
                     "Give each site its own " + subscription.source().key() + ".clientid_prefix");
+        }
+    }
+
+    /** @param bridges those that hold up the session that this bridge shares with them; empty if none does */
+    void blockedBy(List<String> bridges) {
+        if (bridges.isEmpty()) {
+            monitor.clear(Kind.SHARED_SESSION_BLOCKED);
+        } else {
+            monitor.warn(
+                    Kind.SHARED_SESSION_BLOCKED,
+                    true,
+                    "no messages arrive, because the session '%s' is shared with a bridge that is not storing its own: %s"
+                            .formatted(Printable.of(subscription.wireClientId()), String.join(", ", bridges)),
+                    "Check the status of that bridge. The broker holds the QoS 1 and 2 messages meanwhile");
         }
     }
 

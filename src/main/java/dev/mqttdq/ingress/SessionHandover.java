@@ -121,7 +121,8 @@ final class SessionHandover {
                     Kind.HANDOVER_INCOMPLETE,
                     true,
                     "the previous session '%s' could not be drained (%s) and may still hold messages"
-                            .formatted(Printable.of(oldClientIds.remove()), state.whyNotLeft()),
+                            .formatted(
+                                    Printable.of(SessionEntries.clientId(oldClientIds.remove())), state.whyNotLeft()),
                     "Make sure that this client ID is authorized and that no other site uses it, then restart the service");
             nextSession();
         }
@@ -137,8 +138,8 @@ final class SessionHandover {
             log.info(
                     "{}: client ID changed to '{}'; draining the previous session '{}'",
                     target.bridge(),
-                    Printable.of(target.clientId()),
-                    Printable.of(old));
+                    Printable.of(target.wireClientId()),
+                    Printable.of(SessionEntries.clientId(old)));
         }
         if (old != null || leaving) {
             session.leave();

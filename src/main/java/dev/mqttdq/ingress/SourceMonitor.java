@@ -18,6 +18,7 @@ public final class SourceMonitor {
     /** In order of severity. An event expires; any other warning stays until it is cleared. */
     enum Kind implements Labelled {
         CLIENT_ID_CONFLICT(false),
+        SHARED_SESSION_BLOCKED(false),
         SESSION_LOST(true),
         BROKER_DROPS(true),
         BROKER_QUEUE_FULL(true),

@@ -50,6 +50,13 @@ public record TopicFilters(List<TopicFilter> all) {
                 .toList();
     }
 
+    /** Whether a topic can match both these and the other filters. */
+    public boolean overlaps(TopicFilters others) {
+        return all.stream()
+                .anyMatch(
+                        one -> others.all.stream().anyMatch(other -> levels(one).overlaps(levels(other))));
+    }
+
     private static FilterLevels levels(TopicFilter filter) {
         return new FilterLevels(filter.value());
     }

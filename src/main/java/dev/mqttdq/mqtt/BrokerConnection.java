@@ -1,6 +1,7 @@
 package dev.mqttdq.mqtt;
 
 import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Profile;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.ProxyAddress;
 import dev.mqttdq.message.Qos;
@@ -19,13 +20,17 @@ import io.netty.handler.codec.mqtt.MqttDecoder;
 import io.netty.handler.codec.mqtt.MqttEncoder;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A connection to a broker in MQTT 3.1, 3.1.1 or 5.0. Opens the channel and moves calls to its I/O thread, which owns all state.
+ * It owns the connect deadline and the {@link PublishWindow}, whether it has one user or, through a {@link SharedConnection}, several.
  *
  * <pre>
  * socket - KeepAliveHandler - [proxy] - [TLS] - [WebSocket] - MqttFrameDecoder - Netty codec
@@ -45,9 +50,11 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
     private final SessionListener<? super BrokerConnection> listener;
     private final MessageListener messages;
     private volatile @Nullable Pipeline pipeline;
+    private final PublishWindow.Sender soleSender = new PublishWindow.Sender();
+    private @Nullable Future<?> deadline;
+    private @Nullable SessionCheck sessionCheck;
     private boolean probeCreatedSession;
     private boolean closed;
-    private Consumer<RemoteException> closeObserver = reason -> {};
 
     BrokerConnection(
             SessionSettings settings,
@@ -76,6 +83,17 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
 
     @Override
     public void connect() {
+        Duration limit = broker.connectTimeout();
+        execute(() -> deadline = thread.schedule(
+                () -> fail(new RemoteException(
+                        RemoteException.Reason.CONNECT_FAILED,
+                        "connection failed: no %s from %s within %d s"
+                                .formatted(
+                                        sessionCheck == null ? "CONNACK" : "response",
+                                        settings.server(),
+                                        limit.toSeconds()))),
+                limit.toNanos(),
+                TimeUnit.NANOSECONDS));
         network.find(broker)
                 .whenComplete((target, failure) -> execute(() -> {
                     if (failure != null) {
@@ -134,8 +152,32 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
     }
 
     @Override
-    public void publish(OutboundPublish publish, PublishExchange exchange, Consumer<@Nullable RemoteException> result) {
-        execute(() -> pipeline().outbound.publish(publish, exchange, result));
+    public void publish(
+            OutboundPublish publish,
+            PublishExchange exchange,
+            boolean alone,
+            Consumer<@Nullable RemoteException> result) {
+        execute(() -> window().publish(soleSender, publish, exchange, alone, result));
+    }
+
+    /** Available once the listener knows of the connection. */
+    PublishWindow window() {
+        return Objects.requireNonNull(pipeline().window, "not connected");
+    }
+
+    /** Whether any user waits for a packet from the broker. Call it on the I/O thread. */
+    boolean awaitsResponse() {
+        return pipeline().outbound.awaitsResponse();
+    }
+
+    @Override
+    public void confirmQos0() {
+        execute(() -> pipeline().outbound.confirmQos0());
+    }
+
+    @Override
+    public boolean isRateLimited() {
+        return window().isRateLimited();
     }
 
     @Override
@@ -145,7 +187,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
 
     @Override
     public boolean isTransferring() {
-        return pipeline().outbound.isTransferring();
+        return pipeline().outbound.isTransferring() || budget.isFull();
     }
 
     @Override
@@ -189,42 +231,41 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
 
     @Override
     public void disconnect() {
-        execute(() -> close(ConnectHandler::disconnect, closedLocally()));
+        execute(() -> close(ConnectHandler::disconnect));
     }
 
     @Override
     public void abort() {
-        execute(() -> close(ConnectHandler::abort, closedLocally()));
+        execute(() -> close(ConnectHandler::abort));
     }
 
-    /** Unlike the listener, the observer also learns of a deliberate close. Call it on the I/O thread. */
-    void onClose(Consumer<RemoteException> observer) {
-        closeObserver = observer;
+    private void cancelDeadline() {
+        if (deadline != null) {
+            deadline.cancel(false);
+        }
     }
 
-    private static RemoteException closedLocally() {
-        return new RemoteException(RemoteException.Reason.OTHER, "another bridge closed the shared connection")
-                .ofOthers();
-    }
-
-    private void close(Consumer<ConnectHandler> how, RemoteException reason) {
+    private void close(Consumer<ConnectHandler> how) {
         closed = true;
+        cancelDeadline();
         if (pipeline != null) {
             how.accept(pipeline.connect);
             pipeline.inbound.readUntilClosed();
             network.closing(pipeline.channel);
         }
-        closeObserver.accept(reason);
     }
 
-    /** Closes the connection and tells the listener. Call it on the I/O thread. */
-    void fail(RemoteException reason) {
+    /** Closes the connection and notifies the listener. */
+    private void fail(RemoteException reason) {
         if (!closed) {
             if (pipeline != null) {
                 pipeline.inbound.deliverBatch();
             }
-            close(ConnectHandler::abort, reason);
-            listener.disconnected(reason);
+            close(ConnectHandler::abort);
+            listener.disconnected(
+                    sessionCheck == null
+                            ? reason
+                            : RemoteException.sessionCheckFailed(String.valueOf(reason.getMessage())));
         }
     }
 
@@ -240,6 +281,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
         private final OutboundHandler outbound;
         private final InboundHandler inbound;
         private final KeepAliveHandler keepAlive;
+        private volatile @Nullable PublishWindow window;
 
         Pipeline(Channel channel, Target target, int addressIndex, VersionNegotiation step) {
             this.channel = channel;
@@ -253,12 +295,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
             connect = new ConnectHandler(
                     channel, broker, Packets.connect(settings, version, target.login()), frames, this);
             outbound = new OutboundHandler(channel, v5, settings.options().minBytesPerSecond());
-            inbound = new InboundHandler(
-                    channel,
-                    outbound,
-                    budget,
-                    batch -> messages.arrived(BrokerConnection.this, batch),
-                    messages::released);
+            inbound = new InboundHandler(channel, outbound, budget, this::arrived, messages::released);
             keepAlive = new KeepAliveHandler(outbound, inbound::appliesBackpressure, this::failed);
 
             ChannelPipeline handlers = channel.pipeline().addFirst(keepAlive);
@@ -272,6 +309,14 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
             handlers.addLast(frames, new MqttDecoder(Integer.MAX_VALUE, MAX_CLIENT_ID_BYTES, false));
             handlers.addLast(outbound.byteCounter(), MqttEncoder.INSTANCE);
             handlers.addLast(connect, outbound, inbound, connect.exceptionHandler());
+        }
+
+        private void arrived(List<InboundPublish> batch) {
+            if (sessionCheck != null) {
+                sessionCheck.received(batch);
+            } else {
+                messages.arrived(BrokerConnection.this, batch);
+            }
         }
 
         @Override
@@ -293,8 +338,33 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
                     messages.sessionCreated();
                 }
                 keepAlive.start(channel, Packets.keepAlive(message, settings));
-                listener.connected(BrokerConnection.this, probeCreatedSession ? connack.withoutSession() : connack);
+                checkSession(probeCreatedSession ? connack.withoutSession() : connack);
             }
+        }
+
+        private void checkSession(Connack connack) {
+            SessionMarker marker = settings.options().marker();
+            if (marker == null) {
+                ready(connack);
+                return;
+            }
+            sessionCheck = new SessionCheck(marker, outbound, thread, version == ProtocolVersion.V5, problem -> {
+                if (problem != null) {
+                    fail(new RemoteException(RemoteException.Reason.OTHER, problem));
+                } else if (!closed) {
+                    sessionCheck = null;
+                    ready(connack);
+                }
+            });
+            sessionCheck.start(connack.sessionPresent());
+        }
+
+        private void ready(Connack connack) {
+            cancelDeadline();
+            Profile.Limits profile = broker.limits();
+            Connack limits = profile == null ? connack : connack.within(profile);
+            window = new PublishWindow(outbound, thread, limits, profile == null ? 0 : profile.rate());
+            listener.connected(BrokerConnection.this, limits);
         }
 
         @Override

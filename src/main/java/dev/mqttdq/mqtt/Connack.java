@@ -37,11 +37,8 @@ public record Connack(
         public static final Features ALL = new Features(ProtocolVersion.V5, true, true, null);
     }
 
-    /**
-     * Before MQTT 5 a broker cannot say how many unfinished messages of QoS 2 it takes. Mosquitto takes 20, and answers a 21st as if
-     * it had it.
-     */
-    public static final int MOST_EXACTLY_ONCE_BEFORE_V5 = 20;
+    /** Before MQTT 5 a broker cannot announce a limit. Mosquitto allows 20, and acknowledges and drops further messages. */
+    private static final int MAX_OPEN_QOS2_BEFORE_V5 = 20;
 
     /** No limit but those of MQTT itself, as with every broker of MQTT 3.1 and 3.1.1. */
     public static final Connack UNLIMITED =
@@ -58,8 +55,17 @@ public record Connack(
                 features);
     }
 
+    /** The number of open QoS 2 exchanges at which no further QoS 1 or 2 message may be sent. */
+    public int maximumOpenQos2() {
+        return features.version() == ProtocolVersion.V5 ? Integer.MAX_VALUE : MAX_OPEN_QOS2_BEFORE_V5;
+    }
+
     public Connack withoutSession() {
-        return new Connack(false, receiveMaximum, maximumPacketSize, maximumQos, retainAvailable, features);
+        return withSession(false);
+    }
+
+    Connack withSession(boolean present) {
+        return new Connack(present, receiveMaximum, maximumPacketSize, maximumQos, retainAvailable, features);
     }
 
     Connack withoutQos2() {

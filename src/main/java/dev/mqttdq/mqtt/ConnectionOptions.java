@@ -3,17 +3,23 @@ package dev.mqttdq.mqtt;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Optional client behaviour.
  *
  * @param minBytesPerSecond the slowest rate at which buffered outgoing data is assumed to drain
  * @param rotation selects the server and its first address; advances with each failed attempt
+ * @param marker identifies a persistent session that is to be resumed later; null for none
  */
-public record ConnectionOptions(Set<Feature> features, int minBytesPerSecond, int rotation) {
+public record ConnectionOptions(
+        Set<Feature> features,
+        int minBytesPerSecond,
+        int rotation,
+        @Nullable SessionMarker marker) {
 
     /** The rate is one connection's share of a 64 kbit/s link with the default pool of four. */
-    public static final ConnectionOptions DEFAULT = new ConnectionOptions(Set.of(), 2_000, 0);
+    public static final ConnectionOptions DEFAULT = new ConnectionOptions(Set.of(), 2_000, 0, null);
 
     /** All are off by default. */
     public enum Feature {
@@ -34,14 +40,18 @@ public record ConnectionOptions(Set<Feature> features, int minBytesPerSecond, in
         Set<Feature> changed = Stream.of(Feature.values())
                 .filter(each -> each == feature ? enabled : has(each))
                 .collect(Collectors.toUnmodifiableSet());
-        return new ConnectionOptions(changed, minBytesPerSecond, rotation);
+        return new ConnectionOptions(changed, minBytesPerSecond, rotation, marker);
     }
 
     public ConnectionOptions withMinBytesPerSecond(int rate) {
-        return new ConnectionOptions(features, rate, rotation);
+        return new ConnectionOptions(features, rate, rotation, marker);
+    }
+
+    public ConnectionOptions withMarker(@Nullable SessionMarker other) {
+        return new ConnectionOptions(features, minBytesPerSecond, rotation, other);
     }
 
     ConnectionOptions withRotation(int position) {
-        return new ConnectionOptions(features, minBytesPerSecond, position);
+        return new ConnectionOptions(features, minBytesPerSecond, position, marker);
     }
 }

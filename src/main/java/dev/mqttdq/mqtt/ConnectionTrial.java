@@ -82,17 +82,7 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
     public static List<Step> run(
             Network network, SessionSettings settings, @Nullable String topic, byte[] payload, LongSupplier nanoTime) {
         ConnectionTrial trial = new ConnectionTrial(network, settings, nanoTime);
-        boolean connected = trial.step("name", "Check server, DNS resolution and the certificate files", trial::find)
-                && trial.step(
-                        "tcp",
-                        "Check that the broker listens on this port and that no firewall blocks it",
-                        trial::reach)
-                && (!trial.broker.ssl().enable()
-                        || trial.proxy != null
-                        || trial.step(
-                                "tls",
-                                "Check that this port uses TLS and that ssl.* matches the broker's certificate",
-                                trial::secure))
+        boolean connected = trial.transport()
                 && trial.step(
                         "mqtt",
                         "Check username and password, and that the broker allows this client ID",
@@ -107,6 +97,31 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
             trial.connection.disconnect();
         }
         return trial.steps;
+    }
+
+    /** The steps before CONNECT, for settings whose exact client ID a running connection uses with another login. */
+    public static List<Step> runWithoutLogin(Network network, SessionSettings settings, LongSupplier nanoTime) {
+        ConnectionTrial trial = new ConnectionTrial(network, settings, nanoTime);
+        if (trial.transport()) {
+            trial.steps.add(new Step(
+                    "mqtt",
+                    false,
+                    0,
+                    "not tested: a second connection with this client ID would disconnect the running one and could end its session",
+                    "Save the configuration to try these settings, or test them with another clientid"));
+        }
+        return trial.steps;
+    }
+
+    private boolean transport() {
+        return step("name", "Check server, DNS resolution and the certificate files", this::find)
+                && step("tcp", "Check that the broker listens on this port and that no firewall blocks it", this::reach)
+                && (!broker.ssl().enable()
+                        || proxy != null
+                        || step(
+                                "tls",
+                                "Check that this port uses TLS and that ssl.* matches the broker's certificate",
+                                this::secure));
     }
 
     private boolean step(String name, String advice, Callable<String> action) {
@@ -208,9 +223,9 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
     }
 
     private String connect() throws Exception {
-        connection = network.lane().publisher(settings, this);
+        connection = network.lane().tester(settings, this);
         connection.connect();
-        Connack connack = accepted.get(limitMillis, TimeUnit.MILLISECONDS);
+        Connack connack = accepted.get();
         return "accepted; up to %d messages in flight, QoS up to %d, packets up to %,d bytes, retained messages %s"
                 .formatted(
                         connack.receiveMaximum(),

@@ -72,4 +72,9 @@ public final class HeapShare {
     private boolean isRoomFor(long bytes) {
         return lent == 0 || lent + bytes <= all;
     }
+
+    /** Whether a request for room is waiting for a repayment. */
+    public synchronized boolean isContended() {
+        return !asked.isEmpty();
+    }
 }

@@ -20,4 +20,7 @@ public interface MessageListener {
 
     /** The broker started a new session, in which earlier packet IDs have no meaning. Called before its first message. */
     default void sessionCreated() {}
+
+    /** A shared connection discarded a message for this listener that the broker will not redeliver. */
+    default void lost(String topic) {}
 }

@@ -8,7 +8,7 @@ package dev.mqttdq.mqtt;
  */
 public interface MqttConnection {
 
-    /** Starts connecting; the outcome goes to the listener. Call once. */
+    /** Starts connecting; the listener gets the outcome within the connect timeout. Call once. */
     void connect();
 
     /** Sends DISCONNECT, then waits briefly for the broker to close the connection. */
@@ -16,4 +16,9 @@ public interface MqttConnection {
 
     /** Closes immediately. */
     void abort();
+
+    /** Like {@link #disconnect}, but other users of a shared connection reconnect too, so that new credentials take effect. */
+    default void disconnectAll() {
+        disconnect();
+    }
 }

@@ -59,8 +59,8 @@ public final class Network implements AutoCloseable {
     private final HeapShare held = new HeapShare(MemoryBudget.OF_PROCESS.bufferBytes(), 16L << 20);
 
     private final Map<BrokerSettings, CompletableFuture<Target>> underWay = new ConcurrentHashMap<>();
-    /** By remote, and the place among its connections. */
-    private final Map<String, SharedConnection> shared = new ConcurrentHashMap<>();
+    /** By server and exact client ID, or by remote and index among its connections. */
+    private final Map<List<Object>, SharedConnection> shared = new ConcurrentHashMap<>();
 
     /**
      * Where an attempt to connect leads.
@@ -114,41 +114,91 @@ public final class Network implements AutoCloseable {
                 ReceiveBudget budget,
                 SessionListener<? super BrokerConnection> listener,
                 MessageListener messages) {
-            if (settings.clientId().equals(settings.broker().link().clientid())) {
-                return shared(settings, 0).subscriber(settings, budget, listener, messages);
-            }
+
             return new BrokerConnection(settings, Network.this, thread, budget, listener, messages);
+        }
+
+        /**
+         * Creates an unconnected connection for subscribing, shared if publishers or other subscribers use the same client ID.
+         *
+         * @param member null if the client ID is never shared
+         */
+        SubscribingConnection subscriber(
+                SessionSettings settings,
+                @Nullable SessionMember member,
+                ReceiveBudget budget,
+                SessionListener<SubscribingConnection> listener,
+                MessageListener messages) {
+            String clientId = settings.clientId();
+            boolean exact = clientId.equals(settings.broker().link().clientid());
+            return member != null && (exact || member.members().size() > 1)
+                    ? new SharedSubscriber(
+                            byClientId(settings.broker(), clientId), settings, member, budget, listener, messages)
+                    : dedicated(settings, budget, listener, messages);
         }
 
         /** Creates an unconnected connection for publishing, shared if the broker's settings ask for that. */
         PublishingConnection publisher(SessionSettings settings, SessionListener<PublishingConnection> listener) {
-            int connections = settings.broker().connections();
-            String exact = settings.broker().link().clientid();
+            BrokerSettings broker = settings.broker();
+            String exact = broker.link().clientid();
             if (exact != null) {
                 // A clean start would discard the session of a bridge that subscribes with this ID.
-                SessionSettings device = SessionSettings.ofReceiver(
-                        settings.broker(), exact, settings.broker().sessionExpiry());
-                return shared(settings, 0)
-                        .seat(
-                                device.with(device.options()
-                                        .withMinBytesPerSecond(
-                                                settings.options().minBytesPerSecond())),
-                                thread,
-                                listener);
+                SessionSettings device = SessionSettings.ofReceiver(broker, exact, broker.sessionExpiry());
+                ConnectionOptions options = device.options()
+                        .withMinBytesPerSecond(settings.options().minBytesPerSecond());
+                return new SharedPublisher(byClientId(broker, exact), device.with(options), thread, listener);
             }
-            // A will belongs to one client.
-            if (connections > 0 && settings.will() == null) {
-                // The ids of a bridge differ in the number at their end, so that each has another place.
-                int place = Math.floorMod(settings.clientId().hashCode(), connections);
-                return shared(settings, place).seat(settings, thread, listener);
+            // Without an exact client ID, status messages keep a connection of their own for their will.
+            if (broker.connections() > 0 && settings.will() == null) {
+                // The IDs of a bridge differ in their last digit, which spreads them over the connections.
+                int index = Math.floorMod(settings.clientId().hashCode(), broker.connections());
+                return new SharedPublisher(shared(pooled(broker, index)), settings, thread, listener);
+            }
+            return dedicated(settings, ReceiveBudget.unlimited(), listener, MessageListener.NONE);
+        }
+
+        /**
+         * Creates an unconnected connection for a connection test. It borrows one of the remote's {@code connections} if that is open
+         * with the same settings, but never opens or replaces one. With an exact client ID, the settings must be those in use, if any.
+         */
+        PublishingConnection tester(SessionSettings settings, SessionListener<PublishingConnection> listener) {
+            BrokerSettings broker = settings.broker();
+            if (broker.link().clientid() != null) {
+                return publisher(settings, listener);
+            }
+            for (int index = 0; index < broker.connections(); index++) {
+                SharedConnection open = shared.get(pooled(broker, index));
+                if (open != null && open.isConnectedLike(settings)) {
+                    return new SharedPublisher(open, settings, thread, listener);
+                }
             }
             return dedicated(settings, ReceiveBudget.unlimited(), listener, MessageListener.NONE);
         }
     }
 
-    private SharedConnection shared(SessionSettings settings, int place) {
-        return shared.computeIfAbsent(
-                settings.broker().key() + " " + place, key -> new SharedConnection(this, threads.next()));
+    /**
+     * Sets the will of the connection that all users of the broker's exact client ID share. Does nothing for other brokers.
+     *
+     * @param will null to remove it
+     */
+    public void setSharedWill(BrokerSettings broker, @Nullable Will will) {
+        String exact = broker.link().clientid();
+        if (exact != null) {
+            SharedConnection connection = byClientId(broker, exact);
+            connection.execute(() -> connection.setWill(will));
+        }
+    }
+
+    private SharedConnection byClientId(BrokerSettings broker, String clientId) {
+        return shared(List.of(broker.server(), clientId));
+    }
+
+    private static List<Object> pooled(BrokerSettings broker, int index) {
+        return List.of(broker.key(), index);
+    }
+
+    private SharedConnection shared(List<Object> key) {
+        return shared.computeIfAbsent(key, any -> new SharedConnection(this, threads.next()));
     }
 
     /** Completed on a thread that may wait, with the reason where there is no such target. */

@@ -18,19 +18,26 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Writes packets in batches, matches responses to requests, and tracks how much of the stream the broker has received. */
+/**
+ * Writes packets in batches, matches responses to requests, and tracks how much of the stream the broker has received. QoS 0 has no
+ * acknowledgement, but a response to any later packet proves that the broker has read the message. If there is no such packet, a ping
+ * provides one.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private static final int PACKET_IDS = 65_535;
 
-    /** QoS 0 has no acknowledgements. A ping after this many bytes bounds the time to detect a dead link. */
-    private static final int MAX_BYTES_WITHOUT_REQUEST = 256 << 10;
+    /** Bounds the unconfirmed QoS 0 messages that a fast connection holds in memory. */
+    private static final int MAX_BYTES_WITHOUT_REQUEST = 32 << 10;
+    /** Bounds the cost of confirming a trickle of QoS 0 messages. */
+    private static final long CONFIRMATION_INTERVAL = TimeUnit.SECONDS.toNanos(1);
 
     private static final int MAX_PENDING_PINGS = 1_024;
 
@@ -45,6 +52,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     /** Stream positions of unanswered pings. */
     private final Deque<Long> pings = new ArrayDeque<>();
 
+    private final Deque<Qos0Write> unconfirmed = new ArrayDeque<>();
+
+    private int untrackedPings;
+    private boolean confirmationPaused;
     private TopicAliases aliases = new TopicAliases(0, 0);
     private int lastPacketId;
     private int unwrittenReplies;
@@ -55,6 +66,9 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private long confirmedAtLastSample;
     private boolean inTransit;
     private volatile boolean transferring;
+
+    /** @param end the stream position after the message */
+    private record Qos0Write(long end, Consumer<@Nullable RemoteException> result) {}
 
     private static final class Request {
         private final IntConsumer reasonCode;
@@ -129,14 +143,56 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         if (alias != null) {
             alias.establish();
         }
+        Runnable onWritten = exchange.confirmsQos0 ? exchange.onTransferred : () -> result.accept(null);
         send(packet).addListener(write -> {
             if (write.isSuccess()) {
-                result.accept(null);
+                onWritten.run();
             }
         });
-        if (written - lastRequestEnd >= MAX_BYTES_WITHOUT_REQUEST) {
+        if (exchange.confirmsQos0) {
+            unconfirmed.add(new Qos0Write(written, result));
+        }
+        if (written - lastRequestEnd >= MAX_BYTES_WITHOUT_REQUEST && canTrackPing()) {
             ping();
         }
+    }
+
+    /** Pings now, unless a response that confirms all QoS 0 messages is already expected. */
+    void confirmQos0() {
+        if (needsConfirmation()) {
+            ping();
+        }
+    }
+
+    private boolean needsConfirmation() {
+        return !unconfirmed.isEmpty() && unconfirmed.getLast().end > lastRequestEnd && canTrackPing();
+    }
+
+    private void confirmQos0AtIntervals() {
+        if (!confirmationPaused && needsConfirmation()) {
+            confirmationPaused = true;
+            ping();
+            channel.eventLoop()
+                    .schedule(
+                            () -> {
+                                confirmationPaused = false;
+                                confirmQos0AtIntervals();
+                            },
+                            CONFIRMATION_INTERVAL,
+                            TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void confirm(long position) {
+        confirmed = Math.max(confirmed, position);
+        while (!unconfirmed.isEmpty() && unconfirmed.element().end <= confirmed) {
+            unconfirmed.remove().result.accept(null);
+        }
+    }
+
+    /** Whether a publisher or subscriber waits for a packet from the broker. */
+    boolean awaitsResponse() {
+        return !requests.isEmpty() || !unconfirmed.isEmpty();
     }
 
     /** Sends a packet with a free packet ID and reports the reason code of the final response. */
@@ -163,10 +219,26 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     void ping() {
         send(MqttMessage.PINGREQ);
-        lastRequestEnd = written;
-        if (pings.size() < MAX_PENDING_PINGS) {
+        if (canTrackPing()) {
+            lastRequestEnd = written;
             pings.add(written);
+        } else {
+            untrackedPings++;
         }
+    }
+
+    /** Responses are matched by order, so no ping may be tracked behind an untracked one. */
+    private boolean canTrackPing() {
+        return untrackedPings == 0 && pings.size() < MAX_PENDING_PINGS;
+    }
+
+    private void pingResponse() {
+        if (!pings.isEmpty()) {
+            confirm(pings.remove());
+        } else if (untrackedPings > 0) {
+            untrackedPings--;
+        }
+        confirmQos0AtIntervals();
     }
 
     /** Sends a reply that the protocol requires. Bounded, because the broker controls how many there are. */
@@ -182,6 +254,8 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         if (!flushScheduled) {
             flushScheduled = true;
             channel.eventLoop().execute(() -> {
+                // In the same TCP segment as the messages, the ping costs two bytes.
+                confirmQos0AtIntervals();
                 flushScheduled = false;
                 channel.flush();
             });
@@ -198,7 +272,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         switch (message.fixedHeader().messageType()) {
             case PUBACK, PUBCOMP, SUBACK, UNSUBACK -> complete(message);
             case PUBREC -> pubrec(message);
-            case PINGRESP -> confirmed = pings.isEmpty() ? confirmed : Math.max(confirmed, pings.remove());
+            case PINGRESP -> pingResponse();
             default -> ctx.fireChannelRead(packet);
         }
     }
@@ -215,9 +289,9 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
             complete(message);
         } else {
             request.exchange.released = true;
-            request.exchange.onPubrec.run();
+            confirm(request.end);
+            request.exchange.onTransferred.run();
             reply(MqttMessageType.PUBREL, Packets.packetId(message));
-            confirmed = Math.max(confirmed, request.end);
             request.end = written;
         }
     }
@@ -225,7 +299,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private void complete(MqttMessage response) {
         Request request = requests.remove(Packets.packetId(response));
         if (request != null) {
-            confirmed = Math.max(confirmed, request.end);
+            confirm(request.end);
             request.reasonCode.accept(Packets.reasonCode(response));
         }
     }

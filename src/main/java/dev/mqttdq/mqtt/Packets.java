@@ -126,6 +126,14 @@ public final class Packets {
                 .build();
     }
 
+    /** At QoS 0 and without No Local, so that the client receives its own messages. */
+    static MqttMessage subscribeToOwn(int packetId, String topic) {
+        return MqttMessageBuilders.subscribe()
+                .messageId(packetId)
+                .addSubscription(MqttQoS.AT_MOST_ONCE, topic)
+                .build();
+    }
+
     static MqttMessage unsubscribe(int packetId, List<String> filters) {
         MqttMessageBuilders.UnsubscribeBuilder unsubscribe =
                 MqttMessageBuilders.unsubscribe().messageId(packetId);

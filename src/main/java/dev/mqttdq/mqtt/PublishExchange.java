@@ -1,22 +1,39 @@
 package dev.mqttdq.mqtt;
 
+import java.util.concurrent.Executor;
+
 /** How far the acknowledgement of one message has progressed, so that a resumed session can continue it. Belongs to the I/O thread. */
 public final class PublishExchange {
 
     /** 0 until the message is first sent. */
     int packetId;
-
     /** Whether PUBREL was sent, after which the PUBLISH must never be repeated. */
     boolean released;
 
-    final Runnable onPubrec;
+    final Runnable onTransferred;
+    /** Whether a QoS 0 message succeeds only when the broker responds to a later packet, instead of when it is written. */
+    final boolean confirmsQos0;
 
-    /** @param onPubrec runs when a QoS 2 message has reached the broker, one round trip before its result */
-    public PublishExchange(Runnable onPubrec) {
-        this.onPubrec = onPubrec;
+    /**
+     * An exchange whose result proves that the broker has read the message, at every QoS.
+     *
+     * @param onTransferred runs ahead of the result: at PUBREC for QoS 2, and after the socket write for QoS 0
+     */
+    public PublishExchange(Runnable onTransferred) {
+        this(onTransferred, true);
     }
 
     PublishExchange() {
-        this(() -> {});
+        this(() -> {}, false);
+    }
+
+    private PublishExchange(Runnable onTransferred, boolean confirmsQos0) {
+        this.onTransferred = onTransferred;
+        this.confirmsQos0 = confirmsQos0;
+    }
+
+    /** The same exchange for a caller on another thread. It cannot be resumed. */
+    PublishExchange reportingOn(Executor thread) {
+        return new PublishExchange(() -> thread.execute(onTransferred), confirmsQos0);
     }
 }

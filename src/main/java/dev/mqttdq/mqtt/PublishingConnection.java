@@ -3,29 +3,37 @@ package dev.mqttdq.mqtt;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The publishing role of a connection. */
+/** The publishing role of a connection. The connection enforces the broker's limits; the caller bounds what waits for them. */
 public interface PublishingConnection extends MqttConnection {
 
     /**
-     * Publishes a message. The caller observes the broker's Receive Maximum.
+     * Publishes a message.
      *
      * @param result null once the message is written (QoS 0) or acknowledged (PUBACK, PUBCOMP), otherwise the failure
      */
     default void publish(OutboundPublish publish, Consumer<@Nullable RemoteException> result) {
-        publish(publish, new PublishExchange(), result);
+        publish(publish, new PublishExchange(), false, result);
     }
 
-    /** Publishes a suspected poison message: other users of a shared connection wait until it completes. */
-    default void publishAlone(
-            OutboundPublish publish, PublishExchange exchange, Consumer<@Nullable RemoteException> result) {
-        publish(publish, exchange, result);
-    }
+    /**
+     * Publishes a message or, on a resumed session, continues its exchange.
+     *
+     * @param alone true for a suspected poison message: nothing else is in flight on the connection until it completes
+     */
+    void publish(
+            OutboundPublish publish,
+            PublishExchange exchange,
+            boolean alone,
+            Consumer<@Nullable RemoteException> result);
 
-    /** Whether the oldest unacknowledged packet may still be in transit, so that no response can be expected yet. */
+    /** Asks the broker now to confirm the QoS 0 messages written so far, for a caller that cannot continue without that. */
+    void confirmQos0();
+
+    /** Whether no response can be expected yet: the oldest unacknowledged packet may be in transit, or reading is paused. */
     boolean isTransferring();
 
-    /** Publishes a message or, on a resumed session, continues its exchange. */
-    void publish(OutboundPublish publish, PublishExchange exchange, Consumer<@Nullable RemoteException> result);
+    /** Whether messages wait for the rate limit of the broker's profile. */
+    boolean isRateLimited();
 
     /** The MQTT bytes written for this publisher. Call it on the thread of the connection's lane. */
     long bytesSent();

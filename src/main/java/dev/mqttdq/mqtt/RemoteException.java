@@ -32,7 +32,9 @@ public class RemoteException extends RuntimeException {
         CLOSED,
         RESET,
         KEEP_ALIVE,
-        OTHER_PUBLISHER
+        OTHER_PUBLISHER,
+        OWN_RECONNECT,
+        SESSION_CHECK
     }
 
     private final Reason reason;
@@ -91,6 +93,26 @@ public class RemoteException extends RuntimeException {
                 "connection failed: " + proxy + broker.broker().hideIn(Causes.deepest(cause)));
     }
 
+    /** This service replaces a working connection; that says nothing about the broker or a message. */
+    static RemoteException ownReconnect(String why) {
+        return new RemoteException(Reason.OTHER, 0, "reconnecting " + why, Kind.OWN_RECONNECT);
+    }
+
+    /** The broker accepted the connection, but its {@link SessionMarker} could not be set or verified. */
+    static RemoteException sessionCheckFailed(String why) {
+        return new RemoteException(Reason.OTHER, 0, "cannot verify the session: " + why, Kind.SESSION_CHECK);
+    }
+
+    /** See {@link #ownReconnect}. */
+    public boolean isOwnReconnect() {
+        return kind == Kind.OWN_RECONNECT;
+    }
+
+    /** See {@link #sessionCheckFailed}. */
+    public boolean isFailedSessionCheck() {
+        return kind == Kind.SESSION_CHECK;
+    }
+
     public Reason reason() {
         return reason;
     }
@@ -102,7 +124,9 @@ public class RemoteException extends RuntimeException {
 
     /** This failure as reported to a user of a shared connection whose message was not the only one in flight. */
     RemoteException ofOthers() {
-        return new RemoteException(reason, code, String.valueOf(getMessage()), Kind.OTHER_PUBLISHER);
+        return isOwnReconnect()
+                ? this
+                : new RemoteException(reason, code, String.valueOf(getMessage()), Kind.OTHER_PUBLISHER);
     }
 
     /** Whether another user of a shared connection may have caused it. */

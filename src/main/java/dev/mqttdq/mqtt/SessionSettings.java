@@ -92,6 +92,11 @@ public record SessionSettings(
         return rotated;
     }
 
+    SessionSettings withWill(@Nullable Will other) {
+        return new SessionSettings(
+                broker, version, clientId, keepalive, sessionExpiry, receiveMaximum, maxPacketSize, other, options);
+    }
+
     public SessionSettings withSessionExpiry(Duration expiry) {
         return new SessionSettings(
                 broker, version, clientId, keepalive, expiry, receiveMaximum, maxPacketSize, will, options);

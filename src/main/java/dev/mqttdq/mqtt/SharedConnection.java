@@ -1,276 +1,191 @@
 package dev.mqttdq.mqtt;
 
-import dev.mqttdq.config.ProtocolVersion;
-import dev.mqttdq.message.Qos;
-import dev.mqttdq.mqtt.RemoteException.Reason;
 import io.netty.channel.EventLoop;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.IdentityHashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a remote on which several publishers have a seat, each as if it had a connection of its own: for services that count
- * connections. The first who comes makes it, in its own name; it ends with the last.
+ * Lets several users share one {@link BrokerConnection} at a time, for brokers that count connections or bind a client ID to a device.
+ * The first user opens it and the last one closes it. When it ends, every user is notified and joins again after its own back-off.
  *
- * <p>The broker's limits hold for all together: what is more waits here, in the order in which it came. When the connection ends, only
- * a message that was alone on it may be the reason; whoever had others, or none, is told that it was not theirs.
- *
- * <p>Belongs to one thread of {@link Network}. Who has a seat hears answers on a thread of its own.
+ * <p>Limits and deadlines belong to the connection, inbound flow control to its {@link SharedSession}, and the will to this class.
+ * Belongs to one I/O thread.
  */
-final class SharedConnection implements SessionListener<PublishingConnection> {
+final class SharedConnection {
+
+    /** Status messages that are only being reconfigured register their will again within this time. */
+    private static final long WILL_REMOVAL_SECONDS = 5;
 
     private final Network network;
     private final EventLoop thread;
-    private final List<Seat> seats = new ArrayList<>();
-    private final Queue<Publish> waiting = new ArrayDeque<>();
-    /** Not answered yet. */
-    private final Set<Publish> sent = Collections.newSetFromMap(new IdentityHashMap<>());
-    /** Whether nothing is to be sent beside the one that is not answered yet. */
-    private boolean alone;
+    private final Set<ConnectionUser> users = new LinkedHashSet<>();
+    /** The members that know that the broker has started a new session; null if it has not. */
+    private @Nullable Set<String> informed;
 
-    /** Whether the connection belongs to a {@link #subscriber}, and so outlives its publishers. */
-    private boolean subscribed;
-
-    /** Whether the broker has started a new session that no subscriber has been told of. */
-    private boolean sessionIsNew;
-
-    private volatile @Nullable BrokerConnection connection;
-    private @Nullable SessionSettings settings;
-    private volatile @Nullable Connack connack;
+    private @Nullable Will will;
+    private volatile @Nullable Attempt attempt;
 
     SharedConnection(Network network, EventLoop thread) {
         this.network = network;
         this.thread = thread;
     }
 
-    /** A seat that is not taken yet. */
-    PublishingConnection seat(SessionSettings wanted, EventLoop own, SessionListener<PublishingConnection> listener) {
-        return new Seat(wanted, own, listener);
+    /** Runs a task on the connection's thread, after the current one. */
+    void execute(Runnable task) {
+        thread.execute(task);
     }
 
-    /**
-     * Creates the connection of the one subscriber of an exact client ID; publishers then use it too. It replaces a connection that they
-     * opened, on which nothing was acknowledged, so the broker redelivers.
-     */
-    BrokerConnection subscriber(
-            SessionSettings wanted,
-            ReceiveBudget budget,
-            SessionListener<? super BrokerConnection> listener,
-            MessageListener messages) {
-        SessionListener<BrokerConnection> both = new SessionListener<>() {
-            @Override
-            public void connected(BrokerConnection accepted, Connack limits) {
-                SharedConnection.this.connected(accepted, limits);
-                if (sessionIsNew) {
-                    messages.sessionCreated();
-                }
-                listener.connected(accepted, sessionIsNew ? limits.withoutSession() : limits);
-                sessionIsNew = false;
-            }
-
-            @Override
-            public void disconnected(RemoteException reason) {
-                listener.disconnected(reason);
-            }
-        };
-        BrokerConnection created = new BrokerConnection(wanted, network, thread, budget, both, messages);
-        created.execute(() -> {
-            end(new RemoteException(Reason.OTHER, "reconnecting to subscribe on the shared connection").ofOthers());
-            connection = created;
-            settings = wanted;
-            subscribed = true;
-            created.onClose(this::end);
-        });
-        return created;
-    }
-
-    private record Publish(
-            Seat seat,
-            OutboundPublish message,
-            Runnable onPubrec,
-            boolean alone,
-            Consumer<@Nullable RemoteException> answer) {}
-
-    private void join(Seat seat) {
-        SessionSettings present = settings;
-        if (present != null && !present.broker().equals(seat.wanted.broker())) {
-            end(new RemoteException(Reason.CONNECTION_LOST, "the settings of the remote have changed"));
-        }
-        seats.add(seat);
-        if (connack != null) {
-            seat.listener.connected(seat, connack);
-        } else if (connection == null) {
-            settings = seat.wanted;
-            connection = new BrokerConnection(
-                    seat.wanted, network, thread, ReceiveBudget.unlimited(), this, MessageListener.NONE);
-            connection.connect();
+    /** The same, but immediately for a caller on that thread. */
+    void executeNow(Runnable task) {
+        if (thread.inEventLoop()) {
+            task.run();
+        } else {
+            thread.execute(task);
         }
     }
 
-    private void leave(Seat seat) {
-        if (seats.remove(seat)) {
-            waiting.removeIf(one -> one.seat == seat);
-            BrokerConnection last = connection;
-            if (seats.isEmpty() && !subscribed && last != null) {
-                forget();
-                last.disconnect();
-            } else {
-                pump();
-            }
+    /** Whether it is connected with exactly the broker settings of these. Thread-safe. */
+    boolean isConnectedLike(SessionSettings settings) {
+        Attempt current = attempt;
+        return current != null
+                && current.connack != null
+                && current.settings.broker().equals(settings.broker());
+    }
+
+    /** The will is part of CONNECT, so a change takes a reconnect. */
+    void setWill(@Nullable Will wanted) {
+        will = wanted;
+        if (wanted == null) {
+            thread.schedule(this::applyWill, WILL_REMOVAL_SECONDS, TimeUnit.SECONDS);
+        } else {
+            applyWill();
         }
     }
 
-    private void forget() {
-        subscribed = false;
-        connection = null;
-        settings = null;
-        connack = null;
-        waiting.clear();
-        sent.clear();
-    }
-
-    private void pump() {
-        BrokerConnection present = connection;
-        while (present != null && !waiting.isEmpty() && hasRoom(waiting.element())) {
-            Publish next = waiting.remove();
-            sent.add(next);
-            alone = next.alone;
-            present.publish(
-                    next.message,
-                    new PublishExchange(() -> next.seat.own.execute(next.onPubrec)),
-                    refusal -> answered(next, refusal));
+    private void applyWill() {
+        Attempt current = attempt;
+        if (current != null && !Objects.equals(current.settings.will(), will)) {
+            reconnect("to change the will");
         }
     }
 
-    private boolean hasRoom(Publish next) {
-        if (connack == null || sent.isEmpty()) {
-            return connack != null;
+    void join(ConnectionUser user) {
+        Attempt current = attempt;
+        if (current != null && !user.accepts(current.settings)) {
+            reconnect("with changed settings");
+            current = null;
         }
-        boolean v5 = connack.features().version() == ProtocolVersion.V5;
-        return !alone
-                && !next.alone
-                && sent.size() < connack.receiveMaximum()
-                && (v5
-                        || next.message.qos() != Qos.EXACTLY_ONCE
-                        || sent.stream()
-                                        .filter(one -> one.message.qos() == Qos.EXACTLY_ONCE)
-                                        .count()
-                                < Connack.MOST_EXACTLY_ONCE_BEFORE_V5);
-    }
-
-    private void answered(Publish publish, @Nullable RemoteException refusal) {
-        if (sent.remove(publish)) {
-            publish.seat.own.execute(() -> publish.answer.accept(refusal));
-            pump();
+        users.add(user);
+        if (current == null) {
+            current = new Attempt(user.settings.withWill(will));
+            attempt = current;
+            current.connection.connect();
+        } else if (current.connack != null) {
+            user.connected(current.connection, current.session, current.connack);
         }
     }
 
-    @Override
-    public void connected(PublishingConnection accepted, Connack limits) {
-        if (accepted == connection) {
-            sessionIsNew |= !limits.sessionPresent();
-            // A persistent session may still hold packet IDs, and the broker would discard a new QoS 2 message that
-            // reuses one.
-            Connack usable = Objects.requireNonNull(settings).sessionExpiry().isZero() ? limits : limits.withoutQos2();
-            connack = usable;
-            List.copyOf(seats).forEach(seat -> seat.listener.connected(seat, usable));
-        }
-    }
-
-    @Override
-    public void disconnected(RemoteException reason) {
-        end(reason);
-    }
-
-    private void end(RemoteException reason) {
-        BrokerConnection last = connection;
-        if (last == null) {
+    void leave(ConnectionUser user) {
+        if (!users.remove(user)) {
             return;
         }
-        Seat culprit = sent.size() == 1 ? sent.iterator().next().seat : null;
-        List<Seat> left = List.copyOf(seats);
-        seats.clear();
-        forget();
-        last.fail(reason);
-        left.forEach(seat -> seat.listener.disconnected(seat == culprit ? reason : reason.ofOthers()));
+        user.left();
+        Attempt last = attempt;
+        if (users.isEmpty() && last != null) {
+            last.discard().disconnect();
+        }
     }
 
-    /** One publisher's part; over when the connection is. */
-    private final class Seat implements PublishingConnection {
+    void leaveAndReconnect(ConnectionUser user) {
+        if (users.remove(user)) {
+            user.left();
+            reconnect("with rotated credentials or certificates");
+        }
+    }
 
-        private final SessionSettings wanted;
-        private final EventLoop own;
-        private long bytesSent;
-        private final SessionListener<PublishingConnection> listener;
+    /** A user that was connected has found the connection broken, which it then is for all. */
+    void abort(ConnectionUser user) {
+        Attempt current = attempt;
+        if (current == null || current.connack == null || !users.remove(user)) {
+            leave(user);
+            return;
+        }
+        current.discard().abort();
+        user.left();
+        notifyUsers(new RemoteException(
+                        RemoteException.Reason.CONNECTION_LOST,
+                        "connection lost: another user of the shared connection timed out or failed")
+                .ofOthers());
+    }
 
-        Seat(SessionSettings wanted, EventLoop own, SessionListener<PublishingConnection> listener) {
-            this.wanted = wanted;
-            this.own = own;
-            this.listener = listener;
+    /** Returns false once for each member after the broker has started a new session. */
+    boolean resumeSession(String member) {
+        return informed == null || !informed.add(member);
+    }
+
+    private void reconnect(String why) {
+        Attempt last = attempt;
+        if (last != null) {
+            last.discard().disconnect();
+            notifyUsers(RemoteException.ownReconnect(why));
+        }
+    }
+
+    private void notifyUsers(RemoteException reason) {
+        List<ConnectionUser> former = List.copyOf(users);
+        users.clear();
+        former.forEach(user -> user.disconnected(reason));
+    }
+
+    /** One connection, from the first attempt to its close. */
+    private final class Attempt implements SessionListener<BrokerConnection> {
+
+        private final SessionSettings settings;
+        private final SharedSession session;
+        private final BrokerConnection connection;
+        private volatile @Nullable Connack connack;
+        private @Nullable Future<?> ticks;
+
+        Attempt(SessionSettings settings) {
+            this.settings = settings;
+            session = new SharedSession(
+                    !settings.sessionExpiry().isZero(),
+                    thread,
+                    () -> reconnect("so that the broker redelivers unacknowledged messages"));
+            connection = new BrokerConnection(settings, network, thread, session.budget(), this, session);
         }
 
         @Override
-        public void connect() {
-            thread.execute(() -> join(this));
+        public void connected(BrokerConnection accepted, Connack limits) {
+            connack = limits;
+            if (!limits.sessionPresent()) {
+                informed = new HashSet<>();
+            }
+            session.open(accepted);
+            ticks = thread.scheduleWithFixedDelay(
+                    () -> session.tick(accepted.awaitsResponse()), 1, 1, TimeUnit.SECONDS);
+            List.copyOf(users).forEach(user -> user.connected(accepted, session, limits));
         }
 
         @Override
-        public void publish(
-                OutboundPublish publish, PublishExchange exchange, Consumer<@Nullable RemoteException> answer) {
-            add(new Publish(this, publish, exchange.onPubrec, false, answer));
+        public void disconnected(RemoteException reason) {
+            discard();
+            notifyUsers(reason);
         }
 
-        @Override
-        public void publishAlone(
-                OutboundPublish publish, PublishExchange exchange, Consumer<@Nullable RemoteException> answer) {
-            add(new Publish(this, publish, exchange.onPubrec, true, answer));
-        }
-
-        @Override
-        public boolean isTransferring() {
-            BrokerConnection current = connection;
-            return current != null && connack != null && current.isTransferring();
-        }
-
-        @Override
-        public long bytesSent() {
-            return bytesSent;
-        }
-
-        private void add(Publish publish) {
-            bytesSent += publish.message.packetSize();
-            thread.execute(() -> {
-                if (seats.contains(this)) {
-                    waiting.add(publish);
-                    pump();
-                }
-            });
-        }
-
-        @Override
-        public void disconnect() {
-            thread.execute(() -> leave(this));
-        }
-
-        /** Where it was connected, the publisher has found that nothing is answered, which is so for all. */
-        @Override
-        public void abort() {
-            thread.execute(() -> {
-                boolean failed = connack != null && seats.contains(this);
-                leave(this);
-                if (failed) {
-                    end(new RemoteException(
-                            Reason.CONNECTION_LOST,
-                            "connection lost: acknowledgement timeout of another bridge on the shared connection"));
-                }
-            });
+        BrokerConnection discard() {
+            attempt = null;
+            session.close();
+            if (ticks != null) {
+                ticks.cancel(false);
+            }
+            return connection;
         }
     }
 }

@@ -32,4 +32,9 @@ public interface SubscribingConnection extends MqttConnection {
 
     /** Whether a response may be queued behind incoming data: messages arrived recently, or backpressure is applied. */
     boolean isReceiving();
+
+    /** The other bridges that keep this subscriber from receiving messages on a shared session; empty if there are none. */
+    default List<String> blockedBy() {
+        return List.of();
+    }
 }

@@ -5,7 +5,6 @@ import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.mqtt.Network.Lane;
-import dev.mqttdq.mqtt.RemoteException.Reason;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a connection to a broker: a new {@link MqttConnection} for each attempt, with a deadline, a back-off between
+ * Keeps a connection to a broker: a new {@link MqttConnection} for each attempt, and a back-off between
  * attempts. What a discarded connection still reports is not heard.
  *
  * <p>The back-off begins anew only after a connection has proved itself: something was acknowledged on it
@@ -48,6 +47,8 @@ public final class SupervisedSession {
 
     private static final Logger log = LoggerFactory.getLogger(SupervisedSession.class);
     private static final Duration PROVEN_AFTER = Duration.ofSeconds(60);
+    /** Keeps users that disagree on the settings, during a reload, from reconnecting in a tight loop. */
+    private static final Duration OWN_RECONNECT_DELAY = Duration.ofMillis(500);
 
     private final ConnectionLog changes;
     private final EventLoop loop;
@@ -90,18 +91,23 @@ public final class SupervisedSession {
         return new SupervisedSession(changes, loop, settings, backOff, new Role<>(lane::publisher, listener));
     }
 
-    /** A session that only receives, within a memory budget. The settings are read before each attempt. */
+    /**
+     * A session that only receives, within a memory budget. The settings are read before each attempt.
+     *
+     * @param member null if the client ID is never shared
+     */
     public static SupervisedSession subscribing(
             ConnectionLog changes,
             EventLoop loop,
             Lane lane,
             Supplier<SessionSettings> settings,
+            @Nullable SessionMember member,
             ReceiveBudget budget,
             BackOff backOff,
             SessionListener<SubscribingConnection> listener,
             MessageListener messages) {
         Role<SubscribingConnection> role =
-                new Role<>((current, events) -> lane.dedicated(current, budget, events, messages), listener);
+                new Role<>((current, events) -> lane.subscriber(current, member, budget, events, messages), listener);
         return new SupervisedSession(changes, loop, settings, backOff, role);
     }
 
@@ -157,11 +163,9 @@ public final class SupervisedSession {
     public void reconnect() {
         if (state != State.STOPPED) {
             boolean wasConnected = state == State.CONNECTED;
-            stop();
+            stop(MqttConnection::disconnectAll);
             if (wasConnected) {
-                role.listener()
-                        .disconnected(new RemoteException(
-                                Reason.OTHER, "reconnecting with rotated credentials or certificates"));
+                role.listener().disconnected(RemoteException.ownReconnect("with rotated credentials or certificates"));
             }
             connect();
         }
@@ -201,15 +205,7 @@ public final class SupervisedSession {
         SessionSettings now = wanted.with(wanted.options().withRotation(rotation));
         Attempt<?> next = new Attempt<>(now, role);
         attempt = next;
-        Duration limit = now.broker().connectTimeout();
-        timer = loop.schedule(
-                limit,
-                () -> end(
-                        next,
-                        new RemoteException(
-                                Reason.CONNECT_FAILED,
-                                "connection failed: no CONNACK from " + now.server() + " within " + limit.toSeconds()
-                                        + " s")));
+
         next.connection.connect();
     }
 
@@ -217,7 +213,6 @@ public final class SupervisedSession {
         if (attempt != which || state != State.CONNECTING) {
             return;
         }
-        cancelTimer();
         state = State.CONNECTED;
         log.debug("{}: connected", which.settings.clientId());
         changes.connected(this, which.settings.server());
@@ -240,7 +235,9 @@ public final class SupervisedSession {
         attempt = null;
         which.connection.abort();
         state = State.WAITING;
-        Duration delay = nextDelay(which.settings, wasConnected);
+        Duration delay = reason.isOwnReconnect()
+                ? OWN_RECONNECT_DELAY
+                : nextDelay(which.settings, wasConnected || reason.isFailedSessionCheck());
         log.debug("{}: {}; next attempt in {} ms", which.settings.clientId(), reason.getMessage(), delay.toMillis());
         changes.disconnected(this, which.settings.server(), reason);
         timer = loop.schedule(delay, this::connect);

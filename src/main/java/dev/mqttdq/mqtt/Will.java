@@ -1,4 +1,18 @@
 package dev.mqttdq.mqtt;
 
-/** What the broker is to publish, retained, when the connection ends without a word (MQTT 5.0 section 3.1.2.5). */
-public record Will(String topic, byte[] payload) {}
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** The message that the broker publishes, retained, if the connection ends without DISCONNECT (MQTT 5.0 section 3.1.2.5). */
+public record Will(String topic, byte[] payload) {
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Will will && topic.equals(will.topic) && Arrays.equals(payload, will.payload);
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * topic.hashCode() + Arrays.hashCode(payload);
+    }
+}

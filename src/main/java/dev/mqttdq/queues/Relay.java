@@ -110,6 +110,7 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
                 loop,
                 lane,
                 () -> settings,
+                null,
                 held,
                 new BackOff(
                         Duration.ofSeconds(1),

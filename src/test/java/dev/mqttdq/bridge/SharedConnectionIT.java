@@ -4,10 +4,13 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Packet;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Reaction;
 import dev.mqttdq.testkit.ScriptedPeer;
+import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.TcpProxy;
 import dev.mqttdq.testkit.TestBroker;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -85,6 +88,27 @@ class SharedConnectionIT {
             publisher.publishEach(10, 1, "c/1");
             service.status().await("c", now -> now.publish() == 2 * MESSAGES + 10);
             assertThat(remote.connections()).isEqualTo(connections);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aDefaultMosquittoLosesNoQos1MessageBesideQos2() {
+        try (Mosquitto cloud = Mosquitto.builder().maxInflight(20).build();
+                TcpProxy link = TcpProxy.to(cloud)) {
+            cloud.start();
+            String config = config(Stream.of("a", "b"), "proto_ver = v4").replace(remote.address(), link.address());
+            try (Subscriber subscriber = Subscriber.to(cloud, "#");
+                    InProcessService service =
+                            InProcessService.start(directory, config, "--mqtt-dq.local.server=" + local.address())) {
+                List.of("a", "b").forEach(service.status()::awaitOk);
+                link.delay(Duration.ofMillis(20));
+                for (int i = 0; i < 400; i++) {
+                    publisher.publishEach(1, 2, "a/1", "a/2");
+                    publisher.publishEach(1, 1, "b/1", "b/2");
+                }
+                assertThat(subscriber.awaitDistinct(1_600).outOfOrder()).isEmpty();
+            }
         }
     }
 

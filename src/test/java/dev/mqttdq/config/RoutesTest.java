@@ -206,11 +206,11 @@ class RoutesTest {
     }
 
     @Test
-    void anExactClientIdAllowsOneSubscribingBridge() {
+    void anExactClientIdRefusesSubscribingBridgesWithOverlappingFilters() {
         assertThat(ConfigurationSources.hocon("""
     remotes.r { server = h, clientid = device }
     bridges.a { source = r, remote = local, filter_topic = a, remote_topic = a }
-    bridges.b { source = r, remote = local, filter_topic = b, remote_topic = b }
+    bridges.b { source = r, remote = local, filter_topic = "+", remote_topic = b }
     """).problems())
                 .extracting(Problem::key)
                 .containsExactly("remotes.r.clientid");

@@ -5,26 +5,34 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREC;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREL;
 import static io.netty.handler.codec.mqtt.MqttMessageType.SUBSCRIBE;
+import static io.netty.handler.codec.mqtt.MqttMessageType.UNSUBSCRIBE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.config.MemoryBudget;
 import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import dev.mqttdq.testkit.EmulatedLink;
 import dev.mqttdq.testkit.LocalSide;
 import dev.mqttdq.testkit.MemoryQueue;
 import dev.mqttdq.testkit.MessageLog;
 import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Packet;
 import dev.mqttdq.testkit.Reaction;
 import dev.mqttdq.testkit.RemoteSide;
 import dev.mqttdq.testkit.ScriptedPeer;
 import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.TcpProxy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -37,6 +45,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** QoS 2 across reconnects. */
 @Execution(ExecutionMode.CONCURRENT)
 class PersistentSessionIT {
+
+    private static final int NO_SUBSCRIPTION_EXISTED = 0x11;
 
     @TempDir
     Path directory;
@@ -67,11 +77,112 @@ class PersistentSessionIT {
         }
     }
 
+    /** Answers the next session check like a broker that still has the marker. */
+    private static ScriptedPeer keepingItsSession() {
+        return ScriptedPeer.started().sessionPresent(true).once(UNSUBSCRIBE, Reaction.reason(NO_SUBSCRIPTION_EXISTED));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V4", "V5"})
+    void aSessionThatWasReplacedDuringAnOutageLosesNothing(ProtocolVersion version) {
+        try (Mosquitto broker = Mosquitto.started();
+                Subscriber subscriber = Subscriber.to(broker, "#");
+                TcpProxy link = TcpProxy.to(broker);
+                RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(link.port())
+                        .version(version)
+                        .persistentSession()
+                        .link(Map.of("max_reconnect_delay_s", 1))
+                        .build(directory))) {
+            bridge.awaitConnected();
+            // The PUBLISH gets its PUBREC, and the PUBREL never arrives.
+            link.pause(TcpProxy.Direction.TO_CLIENT);
+            bridge.append("t", "0 ", Qos.EXACTLY_ONCE);
+            await().until(() -> broker.log().contains("Sending PUBREC to connector-0"));
+            link.pause(TcpProxy.Direction.TO_BROKER);
+            link.resume(TcpProxy.Direction.TO_CLIENT);
+            await().until(() -> bridge.flow().rttNanos() > 0);
+            link.refuse();
+            link.resume();
+
+            // Like an attempt whose CONNACK is lost after a restart, another client leaves an empty session behind.
+            try (RemoteSide other = RemoteSide.started(BridgeSettingsBuilder.to(broker.port())
+                    .name("other")
+                    .persistentSession()
+                    .build(directory))) {
+                other.awaitConnected();
+            }
+            link.accept();
+
+            assertThat(bridge.awaitDrained().counters().publish()).isOne();
+            assertThat(subscriber.awaitDistinct(1).size()).isOne();
+        }
+    }
+
+    @Test
+    void aRemoteThatClosesTheConnectionOnTheMarkerIsStillPublishedTo() {
+        try (ScriptedPeer peer = ScriptedPeer.started().on(SUBSCRIBE, Reaction.HANG_UP);
+                RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(peer.port())
+                        .persistentSession()
+                        .build(directory))) {
+            bridge.append("t", "message", Qos.EXACTLY_ONCE);
+
+            assertThat(bridge.awaitDrained().counters().publish()).isOne();
+        }
+    }
+
+    private RemoteSide interrupted(ScriptedPeer peer, byte[] payload) {
+        peer.once(PUBLISH, Reaction.SILENCE);
+        RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(peer.port())
+                .persistentSession()
+                .link(Map.of("max_reconnect_delay_s", 1))
+                .build(directory));
+        bridge.append("t", payload, Qos.EXACTLY_ONCE, MessageProperties.NONE);
+        peer.awaitReceived(PUBLISH, 1);
+        peer.refuse();
+        await().until(() -> !bridge.connector().connected());
+        assertThat(bridge.connector().inflight()).isOne();
+        return bridge;
+    }
+
+    @Test
+    void aPauseReturnsInterruptedMessagesToTheDiskWhereTheyCanBeDeleted() {
+        try (ScriptedPeer peer = keepingItsSession();
+                RemoteSide bridge = interrupted(peer, "unwanted".getBytes(UTF_8))) {
+            PartitionQueue partition = bridge.partitions().get(0);
+            long offset = partition.browse(0, 1, 1).join().get(0).offset();
+
+            bridge.pause();
+            await().until(() -> partition.delete(List.of(offset)).join() == 1);
+            peer.listen();
+            bridge.resume();
+            bridge.append("t", "wanted", Qos.EXACTLY_ONCE);
+
+            assertThat(bridge.awaitDrained().counters().publish()).isOne();
+            assertThat(peer.received(PUBLISH)).extracting(Packet::text).containsExactly("unwanted", "wanted");
+        }
+    }
+
+    @Test
+    void interruptedMessagesGiveUpBorrowedMemoryThatAnotherBridgeNeeds() {
+        try (ScriptedPeer peer = keepingItsSession();
+                RemoteSide bridge = interrupted(peer, new byte[17 << 20])) {
+            CompletableFuture<Void> granted = new CompletableFuture<>();
+            long everything = MemoryBudget.OF_PROCESS.bufferBytes();
+
+            assertThat(bridge.memory().borrow(everything, () -> granted.complete(null)))
+                    .isFalse();
+
+            await().until(granted::isDone);
+            bridge.memory().repay(everything);
+            peer.listen();
+            assertThat(bridge.awaitDrained().counters().publish()).isOne();
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void repeatsThePublishOnlyIfTheSessionIsLost(boolean sessionKept) {
-        try (ScriptedPeer peer =
-                        ScriptedPeer.started().sessionPresent(sessionKept).once(PUBREL, Reaction.CUT);
+        try (ScriptedPeer peer = keepingItsSession().sessionPresent(sessionKept).once(PUBREL, Reaction.CUT);
                 RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(peer.port())
                         .persistentSession()
                         .build(directory))) {
@@ -89,8 +200,7 @@ class PersistentSessionIT {
 
     @Test
     void aPoisonMessageIsNotResumedForEver() {
-        try (ScriptedPeer peer = ScriptedPeer.started()
-                        .sessionPresent(true)
+        try (ScriptedPeer peer = keepingItsSession()
                         .on(
                                 PUBLISH,
                                 exchange -> (exchange.packet().topic().equals("bad")

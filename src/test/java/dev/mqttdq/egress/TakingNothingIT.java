@@ -66,19 +66,15 @@ class TakingNothingIT {
 
     @ParameterizedTest
     @EnumSource
-    void theBackOffGrowsWhereARemoteClosesAfterEachMessageOfQos0(ProtocolVersion version) {
+    void qos0MessagesAreKeptWhileARemoteClosesAfterEach(ProtocolVersion version) {
         peer.on(PUBLISH, Reaction.HANG_UP);
         try (RemoteSide bridge = start("closing-" + version, version)) {
-            peer.awaitReceived(CONNECT, 1);
-            long begun = System.nanoTime();
-            bridge.append("t", "0 ", Qos.AT_MOST_ONCE);
-            peer.awaitReceived(CONNECT, 2);
-            bridge.append("t", "0 ", Qos.AT_MOST_ONCE);
+            bridge.appendEach("t", 0, 2, Qos.AT_MOST_ONCE);
             peer.awaitReceived(CONNECT, 3);
+            assertThat(bridge.counters().dequeue()).isZero();
 
-            // A second and two, each shortened by up to a quarter at random; it would be at most two if the back-off
-            // did not grow.
-            assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofSeconds(2));
+            peer.on(PUBLISH, Reaction.ANSWER);
+            assertThat(bridge.awaitDrained().counters().publish()).isEqualTo(2);
         }
     }
 

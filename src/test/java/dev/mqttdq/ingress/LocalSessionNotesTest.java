@@ -38,6 +38,26 @@ class LocalSessionNotesTest {
     }
 
     @Test
+    void readsTheMembersOfASharedSessionInVersion1() throws IOException {
+        Files.writeString(dataDir.resolve("sessions"), """
+                #version=3
+                device=broker\\:1883\\na\\n2 x/\\#
+                """);
+        Files.writeString(dataDir.resolve("sessions.shared"), """
+                #version=1
+                device\\u0000b=broker\\:1883\\nb\\n2 y/\\#
+                """);
+        LocalSessionNotes notes = new LocalSessionNotes(new DiskCatalog(dataDir), "sessions");
+
+        assertThat(notes.members("device", "broker:1883")).isEqualTo(Map.of("device", "a", "device\0b", "b"));
+        assertThat(notes.filters("device\0b")).containsExactly("y/#");
+        assertThat(notes.hasOtherMembers("device\0b", "broker:1883")).isTrue();
+
+        notes.ended("device");
+        assertThat(notes.hasOtherMembers("device\0b", "broker:1883")).isFalse();
+    }
+
+    @Test
     void lookupByBridgeFollowsEachChange() {
         LocalSubscription session = subscription("a/#", Qos.EXACTLY_ONCE);
         String server = session.source().server();

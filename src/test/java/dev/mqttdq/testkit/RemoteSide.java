@@ -16,6 +16,7 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicHash;
+import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionQueue;
@@ -112,6 +113,15 @@ public final class RemoteSide implements AutoCloseable {
 
     public void pause() {
         pool.pause(true);
+    }
+
+    public void resume() {
+        pool.pause(false);
+    }
+
+    /** The memory that it shares with the other bridges of its process. */
+    public HeapShare memory() {
+        return loops.runtime().network().held();
     }
 
     private PartitionQueue open(PartitionQueues queues, BridgeSettings settings, int index) {

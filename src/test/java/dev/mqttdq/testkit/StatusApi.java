@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
+import tools.jackson.databind.JsonNode;
 
 /** The status API of a service that runs on this machine with the login of the tests. */
 public final class StatusApi {
@@ -55,10 +56,21 @@ public final class StatusApi {
         return await(bridge, BridgeStats::isClosed);
     }
 
+    /** Sends a POST below the plugin API's base path, and returns the parsed response. */
+    public JsonNode post(String path, String body) {
+        return ServiceProcess.parse(send("POST", path, HttpRequest.BodyPublishers.ofString(body)));
+    }
+
     private HttpResponse<String> get(String path) {
+        return send("GET", path, HttpRequest.BodyPublishers.noBody());
+    }
+
+    private HttpResponse<String> send(String method, String path, HttpRequest.BodyPublisher body) {
         String login = Base64.getEncoder().encodeToString((USERNAME + ":" + PASSWORD).getBytes(StandardCharsets.UTF_8));
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + REST + path))
                 .header("Authorization", "Basic " + login)
+                .header("Content-Type", "application/json")
+                .method(method, body)
                 .timeout(Duration.ofSeconds(60))
                 .build();
         try {

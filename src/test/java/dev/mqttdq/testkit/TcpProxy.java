@@ -153,6 +153,11 @@ public final class TcpProxy implements AutoCloseable {
         locked(() -> paused.add(direction));
     }
 
+    /** Ends the {@link #pause} of one direction. */
+    public void resume(Direction direction) {
+        locked(() -> paused.remove(direction));
+    }
+
     /** Ends all {@link #pause}s. */
     public void resume() {
         locked(paused::clear);

@@ -22,6 +22,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -91,6 +92,13 @@ class ConnectionTestController {
         if (settings == null) {
             throw new ResponseStatusException(HttpStatus.NOT_FOUND, "Remote not found");
         }
+        BrokerSettings running = runningWithClientIdOf(settings);
+        if (running != null && !hasSameLogin(running, settings)) {
+            SessionSettings unsaved = session(settings, settings.protoVer(), settings.clientidPrefix());
+            return inTurn(() -> ConnectionTrial.runWithoutLogin(network, unsaved, nanoTime));
+        }
+        // Other settings, such as session_expiry_s = 0, would replace the running connection and could end its session.
+        settings = running == null ? settings : running;
         // As its first bridge has it, but for the client id, which is to end no connection.
         Optional<BridgeSettings> user = configuration.bridges().values().stream()
                 .filter(bridge -> bridge.remote().name().equals(remote))
@@ -104,6 +112,25 @@ class ConnectionTestController {
                         user.map(BridgeSettings::clientidPrefix).orElse("mqtt-dq-"));
         byte[] payload = "mqtt-dq test message".getBytes(StandardCharsets.UTF_8);
         return inTurn(() -> ConnectionTrial.run(network, session, topic, payload, nanoTime));
+    }
+
+    /** The active remote with the same exact client ID. Its server may differ, because one broker can have several addresses. */
+    private @Nullable BrokerSettings runningWithClientIdOf(BrokerSettings candidate) {
+        String clientId = candidate.link().clientid();
+        return configurations.current().configuration().remotes().values().stream()
+                .filter(remote ->
+                        clientId != null && clientId.equals(remote.link().clientid()))
+                .max(Comparator.comparing(remote -> hasSameLogin(remote, candidate)))
+                .orElse(null);
+    }
+
+    private static boolean hasSameLogin(BrokerSettings one, BrokerSettings other) {
+        return one.broker().equals(other.broker())
+                && one.username().equals(other.username())
+                && one.password().equals(other.password())
+                && one.ssl().equals(other.ssl())
+                && one.access().equals(other.access())
+                && one.protocol() == other.protocol();
     }
 
     /**

@@ -37,6 +37,7 @@ public final class Migration {
             "message_queues/registry.json",
             "local-sessions.properties",
             "local-sessions.properties.drops",
+            "local-sessions.properties.shared",
             "queue-sessions.properties",
             "queue-sessions.properties.drops",
             "audit.log");

@@ -301,20 +301,32 @@ public final class ConfigurationRules {
                     key,
                     "must not be set for the local broker or in a cluster, which need several client IDs; use clientid_prefix");
         }
-        List<String> subscribers = configuration.bridges().values().stream()
-                .filter(bridge -> bridge.enable()
-                        && clientId.equals(bridge.source().link().clientid()))
-                .map(BridgeSettings::name)
-                .toList();
-        if (subscribers.size() > 1) {
-            findings.refuse(
-                    key,
-                    "allows one subscribing bridge, but is used by " + String.join(", ", subscribers)
-                            + "; list all filters in one filter_topic");
+        List<BridgeSettings> subscribers = configuration.subscribersWithClientIdOf(broker);
+        for (int i = 0; i < subscribers.size(); i++) {
+            for (BridgeSettings earlier : subscribers.subList(0, i)) {
+                checkSharedSession(key, earlier, subscribers.get(i));
+            }
         }
         if (broker.servers().size() > 1) {
             findings.warn(broker.key() + ".fallback_servers is not used, because the session of " + key
                     + " exists on one server");
+        }
+    }
+
+    private void checkSharedSession(String key, BridgeSettings one, BridgeSettings other) {
+        String both = "bridges '" + one.name() + "' and '" + other.name() + "'";
+        if (!one.source().key().equals(other.source().key())) {
+            findings.refuse(key, "is used by " + both + " through different remotes; give them the same source");
+        } else if (configuration.engine().isShared()) {
+            findings.refuse(
+                    key,
+                    "allows one subscribing bridge if engine.type is kafka, but is used by " + both
+                            + "; list all filters in one filter_topic");
+        } else if (one.filterTopic().overlaps(other.filterTopic())) {
+            findings.refuse(
+                    key,
+                    "is used by " + both + ", whose filter_topic overlap; one session cannot tell their messages apart,"
+                            + " so give each topic to one bridge");
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.flow;
 
+import dev.mqttdq.loop.RateLimit;
 import java.time.Duration;
 
 /** Applies all limits on one connection's sending, and names the one that is reached. Belongs to the connector's loop. */
@@ -12,17 +13,16 @@ public final class FlowControl {
 
     private final InflightWindow window;
     private final LinkShare link;
-    private final RateLimit connectionRate;
+
     private RateLimit bridgeRate;
     private long throttledUntil;
     private Bottleneck bottleneck = Bottleneck.NONE;
     private long bottleneckAt;
 
-    public FlowControl(
-            InflightWindow window, LinkShare link, RateLimit connectionRate, RateLimit bridgeRate, long now) {
+    public FlowControl(InflightWindow window, LinkShare link, RateLimit bridgeRate, long now) {
         this.window = window;
         this.link = link;
-        this.connectionRate = connectionRate;
+
         this.bridgeRate = bridgeRate;
         throttledUntil = now;
     }
@@ -35,10 +35,9 @@ public final class FlowControl {
         return window.hasRoom() && link.hasWindow() && now - throttledUntil >= 0;
     }
 
-    /** Takes the rate permits for a message that is ready, or else sets {@link #throttledFor}. */
+    /** Takes the rate permit for a message that is ready, or else sets {@link #throttledFor}. */
     public boolean acquire(long now) {
-        long wait =
-                link.hasCredit() ? connectionRate.acquireWith(bridgeRate, now).toNanos() : CREDIT_CHECK;
+        long wait = link.hasCredit() ? bridgeRate.acquire(now).toNanos() : CREDIT_CHECK;
         throttledUntil = now + wait;
         return wait == 0;
     }
@@ -48,9 +47,14 @@ public final class FlowControl {
         return throttledUntil - now;
     }
 
-    /** Records why a batch ended. */
-    public void classify(boolean backlogged, boolean outOfMemory, long now) {
-        Bottleneck reached = backlogged ? reachedLimit(now) : outOfMemory ? Bottleneck.MEMORY : Bottleneck.NONE;
+    /**
+     * Records why a batch ended.
+     *
+     * @param paced whether the connection holds messages back for the rate limit of the remote's profile
+     */
+    public void classify(boolean backlogged, boolean outOfMemory, boolean paced, long now) {
+        Bottleneck own = backlogged ? reachedLimit(now) : outOfMemory ? Bottleneck.MEMORY : Bottleneck.NONE;
+        Bottleneck reached = paced ? Bottleneck.RATE_LIMIT : own;
         if (reached != Bottleneck.NONE) {
             bottleneck = reached != Bottleneck.RATE_LIMIT && link.isCongested() ? Bottleneck.LINK : reached;
             bottleneckAt = now;

@@ -1,12 +1,14 @@
 package dev.mqttdq.egress.flow;
 
-import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.OutboundPublish;
 import java.time.Duration;
 
-/** Limits the unacknowledged messages of one connection. Belongs to the connector's loop. */
+/**
+ * Limits the unacknowledged messages of one connector. A QoS 0 message takes room only until it is written, although it stays in
+ * flight until it is confirmed. Belongs to the connector's loop.
+ */
 public final class InflightWindow {
 
     private static final int MIN_READ_AHEAD = 32;
@@ -18,6 +20,7 @@ public final class InflightWindow {
     private int maxQos2;
     private int messages;
     private int qos2;
+    private int writtenQos0;
     private long periodStart;
     private int completedInPeriod;
     private int completedInLastPeriod;
@@ -30,14 +33,12 @@ public final class InflightWindow {
     /** Applies the limits of a new connection. */
     public void open(Connack limits) {
         receiveMaximum = limits.receiveMaximum();
-        maxQos2 = limits.features().version() == ProtocolVersion.V5
-                ? Integer.MAX_VALUE
-                : Connack.MOST_EXACTLY_ONCE_BEFORE_V5;
+        maxQos2 = limits.maximumOpenQos2();
     }
 
     /** Whether one more message of any QoS may be sent. */
     public boolean hasRoom() {
-        return messages < capacity() && qos2 < maxQos2;
+        return messages - writtenQos0 < capacity() && qos2 < maxQos2;
     }
 
     public void add(OutboundPublish publish) {
@@ -45,8 +46,19 @@ public final class InflightWindow {
         qos2 += publish.qos() == Qos.EXACTLY_ONCE ? 1 : 0;
     }
 
-    public void remove(OutboundPublish publish) {
+    public void qos0Written() {
+        writtenQos0++;
+    }
+
+    /** Whether only a confirmation of written QoS 0 messages is missing. */
+    public boolean awaitsOnlyConfirmation() {
+        return messages > 0 && messages == writtenQos0;
+    }
+
+    /** @param written whether {@link #qos0Written} was called for it */
+    public void remove(OutboundPublish publish, boolean written) {
         messages--;
+        writtenQos0 -= written ? 1 : 0;
         completedInPeriod++;
         qos2 -= publish.qos() == Qos.EXACTLY_ONCE ? 1 : 0;
     }
@@ -61,7 +73,9 @@ public final class InflightWindow {
 
     /** Whose limit a full window has reached. */
     public Bottleneck limit() {
-        return messages >= receiveMaximum || qos2 >= maxQos2 ? Bottleneck.RECEIVE_MAXIMUM : Bottleneck.WINDOW;
+        return messages - writtenQos0 >= receiveMaximum || qos2 >= maxQos2
+                ? Bottleneck.RECEIVE_MAXIMUM
+                : Bottleneck.WINDOW;
     }
 
     /** How many messages to read from a partition at a time. Each read wakes a store thread, so a fast connection reads more than its window. */

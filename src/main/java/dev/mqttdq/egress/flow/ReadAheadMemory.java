@@ -69,6 +69,11 @@ public final class ReadAheadMemory {
         repayIfUnused();
     }
 
+    /** Whether it holds borrowed room that another partition is waiting for. */
+    public boolean blocksOthers() {
+        return loan > 0 && share.isContended();
+    }
+
     /** Releases everything, including a pending loan. */
     public void clear() {
         generation++;

@@ -1,4 +1,4 @@
-package dev.mqttdq.egress.flow;
+package dev.mqttdq.loop;
 
 import java.time.Duration;
 
@@ -15,22 +15,6 @@ public final class RateLimit {
     /** @param perSecond 0: no limit */
     public RateLimit(int perSecond) {
         interval = perSecond == 0 ? 0 : SECOND / perSecond;
-    }
-
-    /** Takes a permit from both limits or from neither. This one must not be shared between threads. */
-    public Duration acquireWith(RateLimit shared, long nowNanos) {
-        Duration wait = acquire(nowNanos);
-        if (wait.isZero()) {
-            wait = shared.acquire(nowNanos);
-            if (!wait.isZero()) {
-                refund();
-            }
-        }
-        return wait;
-    }
-
-    private synchronized void refund() {
-        next -= interval;
     }
 
     /** Takes a permit for one message and returns zero, or returns the time until there is one. */

@@ -1,12 +1,10 @@
-package dev.mqttdq.egress.flow;
+package dev.mqttdq.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RateLimitTest {
@@ -71,17 +69,5 @@ class RateLimitTest {
         assertThat(wait).isPositive().isLessThanOrEqualTo(Duration.ofMillis(100));
         assertThat(limit.acquire(now + wait.toNanos() - 1)).isEqualTo(Duration.ofNanos(1));
         assertThat(limit.acquire(now + wait.toNanos())).isZero();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"100,400", "400,100", "100,0", "0,100"})
-    void theLowerOfTwoLimitsApplies(int perConnection, int perBridge) {
-        RateLimit own = new RateLimit(perConnection);
-        RateLimit shared = new RateLimit(perBridge);
-        assertThat(LongStream.range(0, 10_000)
-                        .filter(millis ->
-                                own.acquireWith(shared, millis * 1_000_000).isZero())
-                        .count())
-                .isBetween(1_000L, 1_011L);
     }
 }

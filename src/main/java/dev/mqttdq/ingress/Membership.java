@@ -1,0 +1,58 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.mqtt.SessionMember;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+
+/** A bridge's part in a source session, which other bridges share if they subscribe with the same exact client ID. Thread-safe. */
+final class Membership implements SessionMember {
+
+    private final String key;
+    private final String server;
+    private final LocalSessionNotes notes;
+    private final TopicFilters wanted;
+    private final TopicFilters stored;
+    private volatile boolean leaving;
+
+    /** @param wanted the configured filters; none for a bridge that only has to be removed from the session */
+    Membership(String key, String server, LocalSessionNotes notes, TopicFilters wanted) {
+        this.key = key;
+        this.server = server;
+        this.notes = notes;
+        this.wanted = wanted;
+        stored = new TopicFilters(
+                notes.filters(key).stream().map(TopicFilter::new).toList());
+    }
+
+    void setLeaving(boolean leaving) {
+        this.leaving = leaving;
+    }
+
+    @Override
+    public String id() {
+        return key;
+    }
+
+    @Override
+    public Map<String, String> members() {
+        return notes.members(key, server);
+    }
+
+    @Override
+    public Claim claim(String topic) {
+        if (wanted.matches(topic) || topic.equals(BrokerDropWatch.TOPIC)) {
+            return leaving ? Claim.FORMER : Claim.CURRENT;
+        }
+        return stored.matches(topic) ? Claim.FORMER : Claim.NONE;
+    }
+
+    @Override
+    public Collection<String> filters() {
+        return leaving
+                ? List.of()
+                : wanted.widest().stream().map(TopicFilter::value).toList();
+    }
+}

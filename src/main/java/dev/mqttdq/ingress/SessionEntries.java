@@ -1,0 +1,65 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.StoredProperties;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored entries behind {@link LocalSessionNotes}, by session key. A key is a client ID or, for one of several bridges that
+ * subscribe with the same exact client ID, that ID with the bridge's name. Such keys have a document of their own, so that every key
+ * of the main document is a client ID. Thread-safe.
+ */
+final class SessionEntries {
+
+    /** MQTT does not allow it in a client ID. */
+    private static final char SEPARATOR = '\0';
+
+    private static final int SHARED_VERSION = 1;
+
+    private final StoredProperties main;
+    private final StoredProperties shared;
+
+    SessionEntries(StoredProperties main, Catalog catalog, String document, Consumer<String> onFailure) {
+        this.main = main;
+        shared = new StoredProperties(catalog, document + ".shared", SHARED_VERSION, onFailure);
+    }
+
+    static String sharedKey(String clientId, String bridge) {
+        return clientId + SEPARATOR + bridge;
+    }
+
+    static String clientId(String key) {
+        int end = key.indexOf(SEPARATOR);
+        return end < 0 ? key : key.substring(0, end);
+    }
+
+    private StoredProperties document(String key) {
+        return key.indexOf(SEPARATOR) < 0 ? main : shared;
+    }
+
+    Set<String> names() {
+        return Stream.concat(main.names().stream(), shared.names().stream()).collect(Collectors.toUnmodifiableSet());
+    }
+
+    Set<String> sharedNames() {
+        return shared.names();
+    }
+
+    @Nullable
+    String get(String key) {
+        return document(key).get(key);
+    }
+
+    /** @param value null to remove the entry */
+    void put(String key, @Nullable String value) {
+        document(key).put(key, value);
+    }
+
+    long modifications() {
+        return main.modifications() + shared.modifications();
+    }
+}

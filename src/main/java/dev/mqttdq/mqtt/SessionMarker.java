@@ -1,0 +1,25 @@
+package dev.mqttdq.mqtt;
+
+import java.util.HexFormat;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Identifies a persistent session by a subscription to a random topic. Session Present alone does not: an unanswered attempt of our
+ * own, or another client with the same ID, may have replaced the session with an empty one.
+ *
+ * @param expected the topic of the session that is to be resumed; null if a new session is wanted
+ * @param fresh the topic to subscribe to if the broker starts a new session
+ */
+public record SessionMarker(@Nullable String expected, String fresh) {
+
+    /** Wildcard subscribers do not receive topics that start with $. */
+    private static final String PREFIX = "$mqtt-dq/session/";
+
+    /** With a new random topic. */
+    public static SessionMarker expecting(@Nullable String topic) {
+        return new SessionMarker(
+                topic,
+                PREFIX + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong()));
+    }
+}

@@ -1,0 +1,97 @@
+package dev.mqttdq.mqtt;
+
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A publisher on a {@link SharedConnection}. It receives its results on its own thread. */
+final class SharedPublisher extends ConnectionUser implements PublishingConnection {
+
+    private final PublishWindow.Sender sender = new PublishWindow.Sender();
+    private final Executor ownThread;
+    private final SessionListener<PublishingConnection> listener;
+    private volatile @Nullable BrokerConnection connection;
+    private long bytesSent;
+
+    SharedPublisher(
+            SharedConnection shared,
+            SessionSettings settings,
+            Executor ownThread,
+            SessionListener<PublishingConnection> listener) {
+        super(shared, settings);
+        this.ownThread = ownThread;
+        this.listener = listener;
+    }
+
+    @Override
+    void connected(BrokerConnection accepted, SharedSession session, Connack connack) {
+        connection = accepted;
+        // A persistent session may still hold packet IDs, and the broker would discard a new QoS 2 message that reuses
+        // one.
+        listener.connected(this, session.isPersistent() ? connack.withoutQos2() : connack);
+    }
+
+    /** Only a message that was alone on the connection can be blamed for its end. */
+    @Override
+    void disconnected(RemoteException reason) {
+        BrokerConnection last = connection;
+        connection = null;
+        listener.disconnected(last != null && last.window().isAlone(sender) ? reason : reason.ofOthers());
+    }
+
+    @Override
+    void left() {
+        BrokerConnection last = connection;
+        connection = null;
+        if (last != null) {
+            last.window().withdraw(sender);
+        }
+    }
+
+    @Override
+    public void publish(
+            OutboundPublish publish,
+            PublishExchange exchange,
+            boolean alone,
+            Consumer<@Nullable RemoteException> result) {
+        bytesSent += publish.packetSize();
+        whileConnected(current -> current.window()
+                .publish(
+                        sender,
+                        publish,
+                        exchange.reportingOn(ownThread),
+                        alone,
+                        failure -> ownThread.execute(() -> result.accept(failure))));
+    }
+
+    @Override
+    public void confirmQos0() {
+        whileConnected(BrokerConnection::confirmQos0);
+    }
+
+    private void whileConnected(Consumer<BrokerConnection> task) {
+        shared.execute(() -> {
+            BrokerConnection current = connection;
+            if (current != null) {
+                task.accept(current);
+            }
+        });
+    }
+
+    @Override
+    public boolean isTransferring() {
+        BrokerConnection current = connection;
+        return current != null && current.isTransferring();
+    }
+
+    @Override
+    public boolean isRateLimited() {
+        BrokerConnection current = connection;
+        return current != null && current.isRateLimited();
+    }
+
+    @Override
+    public long bytesSent() {
+        return bytesSent;
+    }
+}
