@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.config.source.ConfigFileFormats;
+import dev.mqttdq.config.source.HoconEditor;
 import dev.mqttdq.config.source.SecretFiles;
 import dev.mqttdq.config.validation.CredentialFiles;
 import dev.mqttdq.testkit.CertificateAuthority;
@@ -14,19 +15,21 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Configuration as people type it. */
 class HandwrittenConfigurationTest {
 
     private static final String BASE =
-            "remotes.r.server = h\nbridges.b { remote = r, filter_topic = a, remote_topic = b }\n";
+            "remotes.r { server = h }\nbridges.b { remote = r, filter_topic = a, remote_topic = b }\n";
 
     @TempDir
     Path directory;
@@ -47,7 +50,7 @@ class HandwrittenConfigurationTest {
             bridges.b.queue.max_total_bytes = 2Gi     | bridges.b.queue.max_total_bytes = 2GB
             bridges.b.queue.max_total_bytes = 1 TiB   | bridges.b.queue.max_total_bytes = 1024GB
             bridges.b.queue.max_age = 7 days 1 hour   | bridges.b.queue.max_age = 169h
-            remotes.r.server = "mqtts://x"            | remotes.r { server = "x:8883", ssl.enable = true }
+            remotes.r.server = "mqtts://x"            | remotes.r.server = "x:8883", remotes.r.ssl.enable = true
             local.server = "ws://x:81/Up"             | local { server = "x:81", transport = ws, path = "/Up" }
             """)
     void acceptsUnambiguousSpellings(String spelling, String canonical) throws IOException {
@@ -79,6 +82,26 @@ class HandwrittenConfigurationTest {
             bridges.b.queue.max_total_bytes = 500     | read as 500 bytes
             remotes.r.ssl.verify = verify_peer        | remotes.r.ssl.enable is false
             bridges.b.filter_topic = "spBv1.0/#"      | buffer_pool_size = 1
+            remotes.r.username = 's3cret'             | username on line 3 starts with a single or typographic quote
+            bridges.b.filter_topic = [a, “s3cret”]    | use double quotes
+            remotes.r.username = "s3cret";            | username on line 3 has a ';'
+            bridges.b { filter_topic = s3cret }       | filter_topic is set on line 2 and again on line 3
+            local { username = a, "username": b }     | username is set on line 3 and again on line 3
+            bridges.b.filter_topic = "line/*"         | not an MQTT wildcard
+            bridges.b.exclude_topic = "line/>"        | exclude_topic has a '*' or '>'
+            queues.declare.q.topic_filter = "a/*"     | queues.declare.q.topic_filter has a '*'
+            bridges.b.filter_topic = "a/1, a/2"       | write a list
+            bridges.b.filter_topic = "a/1,b/2"        | write a list
+            bridges.b.filter_topic = [a, "b/1 "]      | filter_topic starts or ends with a space
+            bridges.b.remote_topic = " ${topic}"      | remote_topic starts or ends with a space
+            bridges.b.remote_topic = "site/$topic"    | only ${topic} is replaced
+            bridges.b.remote_topic = "site/{topic}"   | only ${topic} is replaced
+            bridges.b.remote_topic = "site/{2}"       | only ${topic} is replaced
+            bridges.c { remote = r, filter_topic = "a/#", remote_topic = "site/" } | only ${topic} is replaced
+            remotes.r.proto_ver = v5                  | no effect on publishing; set bridges.b.proto_ver
+            remotes.r.keepalive_s = 1200              | set bridges.b.keepalive_s
+            remotes.r.clientid_prefix = site7         | set bridges.b.clientid_prefix
+            remotes.r.server = "h:8883"               | ssl.enable is false; set ssl
             """)
     void warnsOfLikelyMistakes(String setting, String warning) throws IOException {
         assertThat(load(setting).notices())
@@ -87,6 +110,95 @@ class HandwrittenConfigurationTest {
                 .asString()
                 .contains(warning)
                 .doesNotContain("s3cret");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "bridges.b.filter_topic = other",
+                "bridges.b { remote = r }",
+                "bridges.c { remote = r, filter_topic = c, remote_topic = d }",
+                "remotes.r.username = a\nremotes.r.username = ${remotes.r.username}b",
+                "notify.at = [r]\nnotify.at += local",
+                "queues.listener.rules = [{ allow = true, topics = [a] }, { allow = false, topics = [b] }]",
+                "remotes.r.username = \"'a';\" # it's; fine",
+                "remotes.r.username = o'clock",
+                "remotes.r.username =\n  \"\"\"a\nusername = 'b'\"\"\"",
+                "bridges.b.filter_topic = \"geo/52.5,13.4/+\"",
+                "bridges.b.remote_topic = \"$aws/rules/all\"",
+                "bridges.c { remote = r, filter_topic = \"a/#\", remote_topic = \"devices/d/messages/events/\" }",
+                "remotes.r.proto_ver = v5, bridges.b.proto_ver = v5",
+                "remotes.r { clientid = device, keepalive_s = 300 }",
+                "remotes.r.clientid_prefix = site7, notify.at = [r]",
+                "remotes.r.keepalive_s = 300, bridges.c { source = r, remote = local, filter_topic = c, remote_topic = d }",
+                "remotes.r.server = \"h:8883\", remotes.r.ssl { enable = true, verify = verify_peer }",
+                "# CRLF\r\nlocal.username = a\r\n"
+            })
+    void doesNotWarnOfDeliberateSettings(String settings) throws IOException {
+        assertThat(load(settings).notices()).isEmpty();
+    }
+
+    @Test
+    void findsRepeatedKeysInJson() throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("c.json"), "{\n\"local\": {\n\"username\": \"a\",\n\"username\": \"b\"}}");
+
+        assertThat(ConfigurationLoader.ofFile(file, name -> null).notices())
+                .map(Notice::text)
+                .singleElement()
+                .asString()
+                .startsWith("username is set on line 3 and again on line 4");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\n"})
+    void readsCarriageReturnsAsLineEnds(String appended) throws IOException {
+        Path file =
+                Files.writeString(directory.resolve("cr.conf"), ("# Site 7\n" + BASE).replace('\n', '\r') + appended);
+
+        assertThat(ConfigurationLoader.ofFile(file, name -> null)).isEqualTo(load(""));
+    }
+
+    @Test
+    void editsAFileWithCarriageReturns() {
+        assertThat(HoconEditor.edit("# Site 7\ra = 1\r", Map.of("a", 2))).contains("# Site 7\na = 2\n");
+    }
+
+    @Test
+    void warnsOfACommentThatHidesALine() throws IOException {
+        assertThat(load("# Account\rlocal.username = a\n").notices())
+                .map(Notice::text)
+                .singleElement()
+                .asString()
+                .startsWith("the comment on line 3 continues");
+    }
+
+    @Test
+    void explainsAnUnquotedHashInYaml() throws IOException {
+        Path file = Files.writeString(directory.resolve("c.yaml"), "bridges:\n  b:\n    filter_topic: #\n");
+
+        assertThatThrownBy(() -> ConfigurationLoader.ofFile(file, name -> null))
+                .hasMessageContaining("put a # in quotes");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "bridges.mqtt.hub { enable = true, egress.local.topic = a }",
+                "bridges.mqtt.hub { forwards = [{ local_topic = a }] }",
+                "connectors.mqtt.hub.server = h"
+            })
+    void namesTheFormatOfOtherProducts(String settings) {
+        assertThatThrownBy(() -> load(settings))
+                .hasMessageContaining("format of EMQX 5 or NanoMQ")
+                .hasMessageNotContaining("unknown key");
+    }
+
+    @Test
+    void aBridgeCanBeNamedMqtt() throws IOException {
+        assertThat(load("bridges.mqtt { remote = r, filter_topic = c, remote_topic = d, queue.sync = os }")
+                        .bridges())
+                .containsKey("mqtt");
     }
 
     @Test

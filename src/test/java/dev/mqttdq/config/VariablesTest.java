@@ -61,6 +61,7 @@ class VariablesTest {
         assertThat(bridge.remote().password().value()).isEqualTo("${EMQXDQ_P}");
         assertThat(bridge.remoteTopic().value()).isEqualTo("${EMQXDQ_TEMPLATE}");
         assertThat(loaded.notices())
+                .filteredOn(notice -> notice.text().contains("environment variable"))
                 .hasSize(4)
                 .allSatisfy(notice -> assertThat(notice.level()).isEqualTo(Level.ERROR));
         assertThat(loaded.notices())

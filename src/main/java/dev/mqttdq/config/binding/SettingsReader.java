@@ -173,7 +173,11 @@ public final class SettingsReader {
                     return parsed;
                 }
             } else if (setting.required()) {
-                findings.refuse(key, "is required and " + type.allowed());
+                // A bare # leaves the key without a value in YAML.
+                String hint = key.matches(".*\\.(filter_topic|topic_filter)")
+                        ? "; put a # in quotes, or it starts a comment"
+                        : "";
+                findings.refuse(key, "is required and " + type.allowed() + hint);
             }
         } catch (IllegalArgumentException e) {
             boolean isSecret = type.kind() == SettingType.Kind.SECRET;

@@ -56,7 +56,10 @@ public final class ConfigFileFormats {
      */
     public static Map<String, Object> parse(String fileName, String text) {
         try {
-            return isYaml(fileName) ? checked(ConfigFileFormats::yaml, text) : hoconOrYaml(fileName, text);
+            Map<String, Object> tree =
+                    isYaml(fileName) ? checked(ConfigFileFormats::yaml, text) : hoconOrYaml(fileName, text);
+            ForeignFormats.refuse(tree);
+            return tree;
         } catch (ConfigSyntaxException e) {
             throw new InvalidConfigurationException(
                     List.of(new Problem(fileName, null, String.valueOf(e.getMessage()))));

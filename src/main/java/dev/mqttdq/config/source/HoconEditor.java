@@ -25,7 +25,8 @@ public final class HoconEditor {
      * Returns the text edited towards the wanted tree, or empty if it cannot be edited. Substitutions can carry an edit to other
      * values, so the caller must verify the result.
      */
-    public static Optional<String> edit(String text, Map<String, Object> wanted) {
+    public static Optional<String> edit(String written, Map<String, Object> wanted) {
+        String text = HoconFormat.withLineFeeds(written);
         try {
             List<UnaryOperator<ConfigDocument>> edits = new ArrayList<>();
             compare("", HoconFormat.parse(text), wanted, edits);

@@ -34,7 +34,18 @@ final class HoconFormat {
 
     private HoconFormat() {}
 
-    static Map<String, Object> parse(String text) {
+    /**
+     * HOCON ends lines only at LF, so in a text with CR line ends the first comment would hide all the rest. A text that has LF line
+     * ends keeps its meaning; a final LF, as some tools append, does not count.
+     */
+    static String withLineFeeds(String text) {
+        return text.stripTrailing().indexOf('\n') < 0
+                ? text.replace("\r\n", "\n").replace('\r', '\n')
+                : text;
+    }
+
+    static Map<String, Object> parse(String written) {
+        String text = withLineFeeds(written);
         try {
             Config parsed = ConfigFactory.parseString(
                     text,

@@ -13,6 +13,8 @@ final class HoconWarnings {
     private static final Pattern TOKEN = Pattern.compile(
             "(?s)\"\"\".*?\"{3,}|\"(?:[^\"\\\\]++|\\\\.)*+\"|(?<comment>(?:#|//)[^\\n]*+)|\\$\\{\\?(?<optional>[\\w-]++)}|(?<word>[\\w.-]++)(?<assigned>\\s*+[=:])?");
 
+    private static final Pattern HIDDEN_LINE = Pattern.compile("[\\r\\u0085\\u2028\\u2029][ \\t]*+\\S");
+
     private HoconWarnings() {}
 
     static List<String> find(String text, Set<String> topLevelKeys) {
@@ -29,6 +31,11 @@ final class HoconWarnings {
                                         key,
                                         line(text, token.start()),
                                         token.group().startsWith("#") ? "#" : "//"));
+            } else if (token.group("comment") != null
+                    && HIDDEN_LINE.matcher(token.group()).find()) {
+                warnings.add(
+                        "the comment on line %d continues past a line end other than LF, and hides the text after it; save the file with LF or CRLF line ends"
+                                .formatted(line(text, token.start())));
             } else if (optional != null && !topLevelKeys.contains(optional)) {
                 warnings.add(
                         "%s on line %d: ${?%s} does not read the environment; write \"${EMQXDQ_%s}\" with the quotes"
@@ -39,6 +46,7 @@ final class HoconWarnings {
                                         optional.replaceFirst("^EMQXDQ_", "")));
             }
         }
+        warnings.addAll(HoconAssignments.warnings(text));
         return warnings;
     }
 

@@ -3,11 +3,29 @@ package dev.mqttdq.config.validation;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.SslSettings;
+import dev.mqttdq.config.VariableReference;
 import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicTemplate;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Warns of valid combinations of settings that rarely do what was intended. */
 public final class LikelyMistakes {
+
+    private static final Set<Integer> TLS_PORTS = Set.of(443, 8883);
+    private static final Duration DEFAULT_KEEPALIVE = Duration.ofSeconds(60);
+    private static final String PADDED = " starts or ends with a space, which is part of the topic; remove it";
+    private static final Pattern EDGE_SPACE = Pattern.compile("^\\h|\\h\\z");
+    private static final Pattern COMMA_BETWEEN_TOPICS = Pattern.compile("/[^/,]*+,\\p{L}[^/,]*+/");
+    private static final Pattern FOREIGN_PLACEHOLDER =
+            Pattern.compile("(?i)\\$\\(?topic|\\$\\d|\\{[\\w. ]*+}|<topic>|%(?:topic|[ts])\\b");
 
     private LikelyMistakes() {}
 
@@ -18,6 +36,10 @@ public final class LikelyMistakes {
                 findings.warn(
                         broker.key()
                                 + ".ssl.enable is false, so the other ssl settings are ignored and the connection is not encrypted");
+            } else if (!ssl.enable() && TLS_PORTS.contains(broker.broker().port())) {
+                findings.warn(
+                        broker.key()
+                                + ".server has a port that normally uses TLS, but ssl.enable is false; set ssl { enable = true, verify = verify_peer }");
             }
         }
         for (BridgeSettings bridge : configuration.bridges().values()) {
@@ -28,6 +50,91 @@ public final class LikelyMistakes {
                         "bridges." + bridge.name()
                                 + ".filter_topic selects Sparkplug messages, which need order across topics; set buffer_pool_size = 1 and pool_size = 1");
             }
+            String path = "bridges." + bridge.name();
+            warnOfFilters(path + ".filter_topic", bridge.filterTopic().all(), findings);
+            warnOfFilters(path + ".exclude_topic", bridge.excluded().all(), findings);
+            warnOfRemoteTopic(path + ".remote_topic", bridge, findings);
+            warnOfSettingsOnRemote(configuration, bridge, findings);
         }
+        configuration
+                .queues()
+                .declared()
+                .forEach((name, queue) -> warnOfFilters(
+                        SettingsTree.item("queues.declare", name) + ".topic_filter",
+                        List.of(queue.topicFilter()),
+                        findings));
+    }
+
+    private static void warnOfFilters(String key, List<TopicFilter> filters, Findings findings) {
+        List<String> values = filters.stream().map(TopicFilter::value).toList();
+        if (values.stream().anyMatch(filter -> filter.contains("*") || filter.endsWith("/>"))) {
+            findings.warn(
+                    key
+                            + " has a '*' or '>', which is not an MQTT wildcard; use + for one level, or # for all remaining levels");
+        }
+        if (values.stream().anyMatch(LikelyMistakes::isCommaList)) {
+            findings.warn(key + " has a comma, which is part of the topic and does not separate filters"
+                    + (key.startsWith("bridges.")
+                            ? "; write a list, such as [\"a/1\", \"a/2\"]"
+                            : "; a queue has one filter"));
+        }
+        if (values.stream().anyMatch(LikelyMistakes::isPadded)) {
+            findings.warn(key + PADDED);
+        }
+    }
+
+    /** A comma can be meant, as in coordinates. It is suspect before a space, or if both of its sides look like topics. */
+    private static boolean isCommaList(String filter) {
+        return filter.contains(", ") || COMMA_BETWEEN_TOPICS.matcher(filter).find();
+    }
+
+    private static boolean isPadded(String topic) {
+        return EDGE_SPACE.matcher(topic).find();
+    }
+
+    private static void warnOfRemoteTopic(String key, BridgeSettings bridge, Findings findings) {
+        String topic = bridge.remoteTopic().value();
+        if (isPadded(topic)) {
+            findings.warn(key + PADDED);
+        }
+        if (topic.contains(TopicTemplate.PLACEHOLDER)
+                || VariableReference.nameIn(topic).isPresent()) {
+            return;
+        }
+        boolean hasWildcard = bridge.filterTopic().all().stream()
+                .anyMatch(
+                        filter -> filter.value().contains("#") || filter.value().contains("+"));
+        // Azure IoT Hub's only telemetry topic ends with a slash.
+        boolean isPrefix = topic.endsWith("/") && !topic.endsWith("/messages/events/");
+        if (FOREIGN_PLACEHOLDER.matcher(topic).find() || (hasWildcard && isPrefix)) {
+            findings.warn(key
+                    + " looks like a template or a prefix, but every message goes to this one topic; only ${topic} is"
+                    + " replaced, as in \"site/${topic}\"");
+        }
+    }
+
+    /** Three settings exist on both a remote and a bridge. Only the bridge's apply to publishing. */
+    private static void warnOfSettingsOnRemote(Configuration configuration, BridgeSettings bridge, Findings findings) {
+        BrokerSettings remote = bridge.remote();
+        boolean usesItsOwn = remote.isLocal()
+                || remote.link().clientid() != null
+                || configuration.notifying().at().contains(remote.name())
+                || configuration.bridges().values().stream()
+                        .anyMatch(other -> other.source().key().equals(remote.key()));
+        if (usesItsOwn) {
+            return;
+        }
+        List<String> ignored = new ArrayList<>();
+        if (remote.protocol() == BrokerSettings.SourceProtocol.V5 && bridge.protoVer() == ProtocolVersion.V4) {
+            ignored.add("proto_ver");
+        }
+        if (!remote.keepalive().equals(DEFAULT_KEEPALIVE) && bridge.keepalive().equals(DEFAULT_KEEPALIVE)) {
+            ignored.add("keepalive_s");
+        }
+        if (!remote.hasDefaultClientIdPrefix() && bridge.clientidPrefix().equals("emqx-dq-" + bridge.name() + "-")) {
+            ignored.add("clientid_prefix");
+        }
+        ignored.forEach(setting -> findings.warn("%s.%s has no effect on publishing; set bridges.%s.%2$s"
+                .formatted(remote.key(), setting, bridge.name())));
     }
 }
