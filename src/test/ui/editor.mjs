@@ -20,12 +20,44 @@ async function save() {
   await page.getByText('No changes').waitFor();
 }
 
+async function savesNothing(failingStep) {
+  await button('Create bridge and send a test message').click();
+  await page.locator('.steps .error strong', {hasText: failingStep}).waitFor();
+  await page.getByText('Nothing was saved').waitFor();
+  assert.deepEqual((await (await page.request.get(`${api}/config`)).json()).bridges ?? {}, {});
+}
+
+async function createsABridgeWithoutAConnection() {
+  await page.goto(`${address}/ui/`);
+  await field('first-server').fill('127.0.0.1:2');
+  await page.getByLabel('Topics').fill('other/#');
+  await field('first-bridge').fill('offline');
+  await savesNothing('TCP');
+  await button('Create it anyway, with MQTT 5').click();
+  await page.waitForURL(/first\/offline$/);
+  assert.equal((await (await page.request.get(`${api}/config`)).json()).bridges.offline.proto_ver, 'v5');
+  await page.goto('about:blank');
+  assert.ok((await page.request.put(`${api}/config`, {data: 'bridges {}', headers: {'Content-Type': 'text/plain'}})).ok());
+}
+
 /** By keyboard alone: from nothing to a message that arrives. */
 async function makesTheFirstBridge() {
-  const [remote, local] = (await stage('first')).split(' ');
+  const [remote, local, authority, certificate, key] = (await stage('first')).split('\n');
   await page.goto(`${address}/ui/`);
   await page.locator('#first-server:focus').waitFor();
   await page.keyboard.type(remote);
+  await page.getByLabel('User name', {exact: true}).fill('bridge');
+  await page.getByLabel('Password', {exact: true}).fill('wrong');
+  await page.getByLabel('Use TLS').check();
+  await page.getByLabel('Topics').fill('devices/#');
+  await savesNothing('TLS');
+  await page.getByLabel('CA certificate').fill(authority);
+  await page.getByLabel('Client certificate').fill(certificate);
+  await page.getByLabel('Client key').fill(key);
+  await savesNothing('Authentication');
+  await look('refused');
+  await page.getByLabel('Password', {exact: true}).fill('remote-secret');
+  await page.getByLabel('Topics').fill('');
   await press(button('Test connection'));
   await page.getByText('accepted; up to').waitFor();
   await page.getByLabel('Local address').fill(local);
@@ -100,15 +132,15 @@ async function triesAConnectionThatIsNotSaved() {
   await field('remotes.backup.server').fill('backup.example:1883');
 }
 
-/** By keyboard alone. Two versions are older: the empty file, and that with the first bridge. */
+/** By keyboard alone. Four versions are older: an empty file before each first run, and its result. */
 async function undoesAChange() {
   await press(page.getByRole('link', {name: 'Versions'}));
   const version = number => page.locator('.versions li', {hasText: `Version ${number}`});
-  await press(version(3).getByRole('button', {name: 'Differences'}));
+  await press(version(5).getByRole('button', {name: 'Differences'}));
   await page.locator('dt', {hasText: 'bridges.to-cloud.max_inflight'}).waitFor();
   await page.locator('.versions code', {hasText: 'PUT /config'}).first().waitFor();
   await look('versions');
-  for (const number of [3, 4]) {
+  for (const number of [5, 6]) {
     await press(version(number).getByRole('button', {name: 'Restore …'}));
     await dialog.getByText('Rebuild').waitFor();
     await press(dialog.getByRole('button', {name: 'Restore'}));
@@ -150,6 +182,7 @@ async function noticesTheChangesOfOthers() {
 }
 
 try {
+  await createsABridgeWithoutAConnection();
   await makesTheFirstBridge();
   const file = await stage('editor');
   assert.ok((await page.request.put(`${api}/config`, {data: file, headers: {'Content-Type': 'text/plain'}})).ok());

@@ -8,6 +8,7 @@ import {Trouble} from './troubles.js';
 
 const START = {
   remote: 'cloud', server: '', username: '', password: '', tls: false,
+  'ssl.cacertfile': '', 'ssl.certfile': '', 'ssl.keyfile': '',
   bridge: 'to-cloud', filter_topic: '', remote_topic: '${topic}',
   local_server: '', local_username: '', local_password: '',
 };
@@ -32,6 +33,11 @@ const REMOTE = [
   ['username', 'User name', 'Leave empty for anonymous access'],
   ['password', 'Password', 'Not shown again after saving', {type: 'password', autocomplete: 'new-password'}],
 ];
+const CERTIFICATES = [
+  ['ssl.cacertfile', 'CA certificate', 'Path of a PEM file on the machine of this service; leave empty for a public CA'],
+  ['ssl.certfile', 'Client certificate', 'Path of a PEM file, if the remote requires one'],
+  ['ssl.keyfile', 'Client key', 'Path of the unencrypted PEM key of that certificate'],
+];
 const BRIDGE = [
   ['filter_topic', 'Topics', 'Topic filter at the local broker, such as devices/#', {required: true}],
   ['remote_topic', 'Remote topic', '${topic} is the original topic; site-1/${topic} adds a prefix', {required: true}],
@@ -41,19 +47,27 @@ const BRIDGE = [
 /** A remote that is there already is the one to begin with. */
 function begun({remotes}) {
   const [remote, {server, username = '', ssl}] = Object.entries(remotes)[0] ?? [START.remote, START];
-  return {...START, remote, server, username, tls: ssl?.enable === true};
+  const files = CERTIFICATES.map(([key]) => [key, ssl?.[key.replace('ssl.', '')] ?? '']);
+  return {...START, remote, server, username, tls: ssl?.enable === true, ...Object.fromEntries(files)};
+}
+
+/** The TLS settings with the certificate fields applied; an emptied field removes its setting. */
+function withCertificates(ssl, values) {
+  const typed = Object.fromEntries(CERTIFICATES.map(([key]) => [key.replace('ssl.', ''), values[key].trim()]));
+  return Object.fromEntries(Object.entries({...ssl, ...typed}).filter(([, value]) => value !== ''));
 }
 
 /** The configuration with what was typed. */
 function filled(tree, {remote, server, username, password, tls, bridge, filter_topic, remote_topic, ...source}, version) {
   const before = tree.remotes[remote] ?? {};
+  const ssl = tls === (before.ssl?.enable === true) ? before.ssl : {verify: 'verify_peer', ...before.ssl, enable: tls};
   const next = withItem(tree, 'remotes', remote, {
     ...before, server,
     ...username && {username},
     ...password && {password},
-    ...tls !== (before.ssl?.enable === true) && {ssl: {verify: 'verify_peer', ...before.ssl, enable: tls}},
+    ...ssl && {ssl: tls ? withCertificates(ssl, source) : ssl},
   });
-  const local = Object.entries(source).filter(([, value]) => value).map(([key, value]) => [key.replace('local_', ''), value]);
+  const local = Object.entries(source).filter(([key, value]) => key.startsWith('local_') && value).map(([key, value]) => [key.replace('local_', ''), value]);
   if (local.length > 0) {
     next.local = Object.fromEntries(local);
   }
@@ -78,25 +92,36 @@ export function FirstRun() {
     const {base: {generation, source, tag}, tree} = config;
     return request({generation, source, ...filled(tree, values, version)}, tag);
   };
-  // Only MQTT 5 reports rejected messages, so it is preferred. 3.1.1 is the safe choice if it cannot be confirmed.
+  // Only MQTT 5 reports rejected messages, so it is preferred. A failure says nothing about the versions that the remote accepts.
   const negotiate = async () => {
-    const test = version => send(tree => api.testRemote(values.remote, tree), version);
+    const test = async version => ({...await send(tree => api.testRemote(values.remote, tree), version), version});
     const newest = await test('v5');
-    return newest.ok ? {...newest, version: 'v5'} : {...newest.steps.at(-1).step === 'mqtt' ? await test('v4') : newest, version: 'v4'};
+    // MQTT 3.1.1 has no password without a user name.
+    const mayBeOlder = !newest.ok && newest.steps.at(-1).step === 'mqtt' && (values.username || !values.password);
+    return mayBeOlder ? test('v4') : newest;
   };
   const [result, run] = useTrial(negotiate);
   const [localResult, testLocal] = useTrial(() => send(tree => api.testRemote('local', tree), 'v5'));
   const [saving, setSaving] = useState(false);
+  const [failed, setFailed] = useState(null);
   const save = async event => {
     event.preventDefault();
+    const untested = event.submitter?.name === 'untested';
     setSaving(true);
+    setRefusal(null);
+    setFailed(null);
     try {
-      await send(api.replace, (await negotiate()).version);
-      location.hash = `#/first/${values.bridge}`;
+      const connection = untested ? {ok: true, version: 'v5'} : await negotiate();
+      if (connection.ok) {
+        await send(api.replace, connection.version);
+        location.hash = `#/first/${values.bridge}`;
+        return;
+      }
+      setFailed(connection);
     } catch (failure) {
       setRefusal(failure);
-      setSaving(false);
     }
+    setSaving(false);
   };
   if (!config) {
     return html`<p class="loading">${refusal?.message ?? 'Loading the configuration …'}</p>`;
@@ -124,6 +149,7 @@ export function FirstRun() {
           <input type="checkbox" checked=${values.tls} onChange=${event => setValues({...values, tls: event.target.checked})} />
           Use TLS and verify the certificate
         </label>
+        ${values.tls && html`<div class="form">${fields(CERTIFICATES)}</div>`}
         <button type="button" disabled=${!values.server || result?.running} onClick=${run}>Test connection</button>
         <${Steps} result=${result} />
       </fieldset>
@@ -138,7 +164,13 @@ export function FirstRun() {
         <legend>3. Bridge</legend>
         <div class="form">${fields(BRIDGE)}</div>
       </fieldset>
-      <div class="actions"><button class="primary" disabled=${saving}>${saving ? 'Connecting …' : 'Create bridge and send a test message'}</button></div>
+      ${failed && html`
+        <p class="banner bad" role="alert">Nothing was saved, because the connection to the remote failed.</p>
+        <${Steps} result=${failed} brief />`}
+      <div class="actions">
+        <button class="primary" disabled=${saving}>${saving ? 'Connecting …' : 'Create bridge and send a test message'}</button>
+        ${failed && html`<button name="untested">Create it anyway, with MQTT 5</button>`}
+      </div>
     </form>`;
 }
 

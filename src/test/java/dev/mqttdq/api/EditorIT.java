@@ -3,6 +3,8 @@ package dev.mqttdq.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.MqttDqApplication;
+import dev.mqttdq.testkit.CertificateAuthority;
+import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.RequiresPrograms;
 import java.nio.file.Path;
@@ -47,17 +49,30 @@ class EditorIT {
     @Test
     void makesTheFirstBridgeAndChangesTheFileOnceItWasShownWhatThatDoes() throws Exception {
         Path file = directory.resolve("data/mqtt-dq.conf");
+        CertificateAuthority authority = CertificateAuthority.create(directory, "ca");
+        KeyPairFiles client = authority.issue("site");
         try (Mosquitto local = Mosquitto.builder().user("site", "local-secret").build();
-                Mosquitto remote = Mosquitto.started();
+                Mosquitto remote = Mosquitto.builder()
+                        .user("bridge", "remote-secret")
+                        .tls(authority.issue("localhost"))
+                        .clientCertificatesOf(authority.certificate())
+                        .build();
                 ConfigurableApplicationContext service = start()) {
             local.start();
+            remote.start();
             int port = service.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
 
             Browser.run(
                     "editor.mjs",
                     port,
                     name -> name.equals("first")
-                            ? remote.address() + " " + local.address()
+                            ? String.join(
+                                    "\n",
+                                    "localhost:" + remote.tlsPort(),
+                                    local.address(),
+                                    authority.certificate().toString(),
+                                    client.certificate().toString(),
+                                    client.key().toString())
                             : FILE.formatted(disabledBridges(200)));
         }
 
