@@ -21,6 +21,7 @@ import io.netty.handler.codec.mqtt.MqttEncoder;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Future;
@@ -192,12 +193,17 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
 
     @Override
     public void subscribe(String filter, int identifier, Qos qos, int retainHandling, Consumer<Suback> result) {
-        execute(() -> pipeline()
-                .outbound
-                .request(
-                        id -> Packets.subscribe(
-                                id, filter, identifier, qos, retainHandling, pipeline().version == ProtocolVersion.V5),
-                        code -> result.accept(new Suback(code))));
+        execute(() -> {
+            Pipeline current = pipeline();
+            current.subscribing.add(filter);
+            current.outbound.request(
+                    id -> Packets.subscribe(
+                            id, filter, identifier, qos, retainHandling, current.version == ProtocolVersion.V5),
+                    code -> {
+                        current.subscribing.remove(filter);
+                        result.accept(new Suback(code));
+                    });
+        });
     }
 
     @Override
@@ -282,6 +288,9 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
         private final InboundHandler inbound;
         private final KeepAliveHandler keepAlive;
         private volatile @Nullable PublishWindow window;
+
+        /** The filters whose SUBACK is outstanding, oldest first. */
+        private final List<String> subscribing = new ArrayList<>();
 
         Pipeline(Channel channel, Target target, int addressIndex, VersionNegotiation step) {
             this.channel = channel;
@@ -383,7 +392,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
 
         @Override
         public void failed(RemoteException reason) {
-            fail(reason);
+            fail(subscribing.isEmpty() ? reason : reason.whileSubscribing(subscribing.get(0)));
         }
     }
 }

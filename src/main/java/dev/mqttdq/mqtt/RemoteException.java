@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.message.Labelled;
+import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.transport.Causes;
 import io.netty.handler.proxy.ProxyConnectException;
 import java.io.EOFException;
@@ -32,6 +33,7 @@ public class RemoteException extends RuntimeException {
         CLOSED,
         RESET,
         KEEP_ALIVE,
+        SUBSCRIBING,
         OTHER_PUBLISHER,
         OWN_RECONNECT,
         SESSION_CHECK
@@ -137,6 +139,19 @@ public class RemoteException extends RuntimeException {
     /** Whether the peer closed the connection, possibly in reaction to a message. */
     public boolean isHangUp() {
         return kind == Kind.CLOSED || kind == Kind.RESET;
+    }
+
+    /** This failure on a connection with an unanswered SUBSCRIBE, which is a likelier cause than a message or the client ID. */
+    RemoteException whileSubscribing(String filter) {
+        return isHangUp()
+                ? new RemoteException(
+                        reason, code, getMessage() + " while subscribing to " + Printable.of(filter), Kind.SUBSCRIBING)
+                : this;
+    }
+
+    /** Whether the peer closed the connection instead of answering a SUBSCRIBE. */
+    public boolean mayRefuseSubscription() {
+        return kind == Kind.SUBSCRIBING;
     }
 
     /** Whether the broker disconnected for a stated reason of its own, such as a quota or a shutdown. */

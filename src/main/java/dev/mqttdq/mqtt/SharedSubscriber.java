@@ -61,7 +61,8 @@ final class SharedSubscriber extends ConnectionUser implements SubscribingConnec
     void disconnected(RemoteException reason) {
         Attachment last = attachment;
         attachment = null;
-        listener.disconnected(last == null || last.connection.window().isIdle() ? reason : reason.ofOthers());
+        boolean own = last == null || last.connection.window().isIdle() || reason.mayRefuseSubscription();
+        listener.disconnected(own ? reason : reason.ofOthers());
     }
 
     @Override
