@@ -58,6 +58,7 @@ final class Bridge implements Running {
     private final EventLoop ingressLoop;
     private final IngressAdapter ingress;
     private final ConnectorPool connectors;
+    private final RetainedRestore restore;
     private final IntegrationFlowRegistration inbound;
     private final IntegrationFlowRegistration outbound;
     private volatile boolean paused;
@@ -104,6 +105,7 @@ final class Bridge implements Running {
                 new ReceiveBudget(context.network().held()::bytes),
                 new EnqueueCounter(name, counters.queue(), counters::enqueued, context.nanoTime()),
                 counters.source());
+        restore = new RetainedRestore(settings, ingress, counters, context.sources());
         reconfigureIngress(settings);
         inbound = context.flows().inbound(name + "-in", ingress, PartitionChannel.of(partitions.present()));
         context.network().held().join();
@@ -111,28 +113,22 @@ final class Bridge implements Running {
 
     @Override
     public void start() {
+        if (RetainedRestore.appliesTo(settings)) {
+            ingress.setRetainedPolicy(restore);
+            partitions.dropOutdated(restore::outdatedCopies);
+            context.sources().add(settings.name(), restore);
+            watchRetained();
+        }
         connectors.start();
         inbound.start();
         watchSurplus();
         context.sources().add(settings.name(), ingress);
-        if (settings.restoreRetained()) {
-            watchRetained(new RetainedRestore(counters.queue()));
-        }
     }
 
-    private void watchRetained(RetainedRestore restore) {
+    private void watchRetained() {
         ingressLoop.schedule(RETAINED_CHECK, () -> {
-            List<ConnectorSnapshot> pool = connectors.snapshots();
-            if (ingress.state().subscribed()
-                    && pool.stream().allMatch(ConnectorSnapshot::connected)
-                    && restore.isDue(
-                            pool.stream()
-                                    .mapToLong(ConnectorSnapshot::reconnects)
-                                    .sum(),
-                            counters.failedConnects())) {
-                ingress.requestRetained();
-            }
-            watchRetained(restore);
+            restore.check(connectors.snapshots());
+            watchRetained();
         });
     }
 
@@ -165,6 +161,7 @@ final class Bridge implements Running {
     void reconfigure(BridgeSettings next) {
         connectors.reconfigure(next);
         partitions.reconfigure(next);
+        restore.reconfigure(next);
         reconfigureIngress(next);
     }
 
@@ -216,6 +213,7 @@ final class Bridge implements Running {
     public void stop() throws InterruptedException {
         try {
             context.sources().remove(settings.name(), ingress);
+            context.sources().remove(settings.name(), restore);
             ingress.drain(DRAIN_LIMIT);
             context.flows().remove(inbound);
             ingressLoop.executeAndWait(() -> {}, INFLIGHT_GRACE);

@@ -17,6 +17,7 @@ import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,6 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -189,6 +192,11 @@ final class Partitions {
     /** All that waits, the earlier generations last. */
     synchronized StoredMessages waiting() {
         return new StoredMessages(all().toList());
+    }
+
+    /** @param tests creates one test for each partition */
+    synchronized void dropOutdated(Supplier<Predicate<StoredMessage>> tests) {
+        all().forEach(queue -> queue.dropOutdated(tests.get()));
     }
 
     synchronized void reconfigure(BridgeSettings settings) {

@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The source sessions of the running bridges, so that queued requests are not sent before their replies are subscribed. Thread-safe. */
 final class SourceSessions {
@@ -20,6 +21,8 @@ final class SourceSessions {
     private final Supplier<Configuration> configuration;
     private final Predicate<BridgeSettings> isLocal;
     private final Map<String, IngressAdapter> byBridge = new ConcurrentHashMap<>();
+
+    private final Map<String, RetainedRestore> restores = new ConcurrentHashMap<>();
 
     /** @param isLocal false for a bridge that runs elsewhere; its persistent session keeps the replies */
     SourceSessions(Supplier<Configuration> configuration, Predicate<BridgeSettings> isLocal) {
@@ -33,6 +36,34 @@ final class SourceSessions {
 
     void remove(String bridge, IngressAdapter ingress) {
         byBridge.remove(bridge, ingress);
+    }
+
+    void add(String bridge, RetainedRestore restore) {
+        restores.put(bridge, restore);
+    }
+
+    void remove(String bridge, RetainedRestore restore) {
+        restores.remove(bridge, restore);
+    }
+
+    @Nullable
+    RetainedRestore restoreOf(String bridge) {
+        return restores.get(bridge);
+    }
+
+    TwoWayBridges oppositeOf(BridgeSettings bridge) {
+        String site = bridge.site();
+        if (site == null) {
+            return TwoWayBridges.NONE;
+        }
+        return TwoWayBridges.of(
+                bridge,
+                configuration.get().bridges().values().stream()
+                        .filter(other -> other.enable() && site.equals(other.site()))
+                        .filter(other ->
+                                other.source().key().equals(bridge.remote().key()))
+                        .filter(isLocal)
+                        .toList());
     }
 
     SendGate gateTo(BrokerSettings remote) {

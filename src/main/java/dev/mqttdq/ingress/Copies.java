@@ -7,9 +7,11 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -27,6 +29,9 @@ final class Copies {
     private static final int LARGEST_IDENTIFIER = 268_435_455;
 
     private final Map<Integer, TopicFilter> filters = new LinkedHashMap<>();
+    /** The usual identifier of a filter, by the one that it has during a {@link RetainedReplay}. */
+    private final Map<Integer, Integer> usualIdentifiers = new HashMap<>();
+
     private final Deque<Taken> incomplete = new ArrayDeque<>();
 
     /** @param missing the filters for which no copy has come yet */
@@ -35,7 +40,10 @@ final class Copies {
     /** @param subscription what is subscribed to; without filters that overlap no message has copies */
     Copies(LocalSubscription subscription) {
         if (subscription.areCopiesNumbered()) {
-            subscription.filters().forEach(filter -> filters.put(identifier(filter), filter));
+            for (TopicFilter filter : subscription.filters()) {
+                filters.put(identifier(filter), filter);
+                usualIdentifiers.put(replayIdentifier(filter), identifier(filter));
+            }
         }
     }
 
@@ -44,18 +52,25 @@ final class Copies {
         return 1 + Math.floorMod(filter.value().hashCode(), LARGEST_IDENTIFIER);
     }
 
+    static int replayIdentifier(TopicFilter filter) {
+        return 1 + (identifier(filter) + LARGEST_IDENTIFIER / 2) % LARGEST_IDENTIFIER;
+    }
+
     /** Whether this is one more copy of a message that was taken. */
     boolean isOneMore(InboundPublish publish) {
         if (filters.isEmpty() || publish.subscriptions().isEmpty()) {
             return false;
         }
+        List<Integer> identifiers = publish.subscriptions().stream()
+                .map(identifier -> usualIdentifiers.getOrDefault(identifier, identifier))
+                .toList();
         Set<Integer> missing = new HashSet<>();
         filters.forEach((identifier, filter) -> {
             if (filter.matches(publish.topic())) {
                 missing.add(identifier);
             }
         });
-        if (!missing.removeAll(publish.subscriptions()) || missing.isEmpty()) {
+        if (!missing.removeAll(identifiers) || missing.isEmpty()) {
             return false;
         }
         byte[] digest = digest(publish.payload());
@@ -63,7 +78,7 @@ final class Copies {
             Taken one = all.next();
             if (one.topic.equals(publish.topic())
                     && Arrays.equals(one.digest, digest)
-                    && one.missing.removeAll(publish.subscriptions())) {
+                    && one.missing.removeAll(identifiers)) {
                 if (one.missing.isEmpty()) {
                     all.remove();
                 }

@@ -67,6 +67,9 @@ public final class IngressAdapter extends MessageProducerSupport {
     private final TopicFilters earlierFilters;
 
     private volatile @Nullable SubscribingConnection replayingRetained;
+    private volatile RetainedReplay.Policy retainedPolicy = RetainedReplay.Policy.NONE;
+    private volatile @Nullable RetainedReplay replay;
+    private Epoch epoch = new Epoch(0, 0);
     private final Copies copies;
     private final LocalSessionNotes notes;
     private final RepeatedWarning slowDisk;
@@ -135,12 +138,46 @@ public final class IngressAdapter extends MessageProducerSupport {
         loop.execute(() -> sessions.session().connectNow());
     }
 
-    /** Has the broker send its retained messages again. */
-    public void requestRetained() {
-        loop.execute(() -> {
-            replayingRetained = null;
-            sessions.session().requestRetained();
-        });
+    /** To be called before the start. */
+    public void setRetainedPolicy(RetainedReplay.Policy policy) {
+        retainedPolicy = policy;
+    }
+
+    RetainedReplay.Policy retainedPolicy() {
+        return retainedPolicy;
+    }
+
+    /** Has the broker send the retained messages of the filters that the policy restores. Does nothing while disconnected. */
+    public void requestRetained(RetainedReplay.Request request) {
+        loop.execute(() -> sessions.session().requestRetained(request));
+    }
+
+    void replayBegins(RetainedReplay requested) {
+        replay = requested;
+        replayingRetained = null;
+    }
+
+    /** Whether the broker has yet to answer the last {@link #requestRetained}. Call it on the loop. */
+    public boolean isAwaitingReplay() {
+        RetainedReplay last = replay;
+        return last != null && last.isUnansweredOn(sessions.session().current());
+    }
+
+    /**
+     * Identifies a period without a gap in the subscriptions.
+     *
+     * @param number 0 before the first subscription; grows with each connection, and with each filter that is granted late
+     * @param newSessions how often the broker had no session, and so may have lost its retained messages too
+     */
+    public record Epoch(long number, long newSessions) {}
+
+    /** Call it on the loop. */
+    public Epoch epoch() {
+        return epoch;
+    }
+
+    void subscriptionsChanged(boolean resumed) {
+        epoch = new Epoch(epoch.number() + 1, epoch.newSessions() + (resumed ? 0 : 1));
     }
 
     SourceMonitor monitor() {
@@ -243,7 +280,7 @@ public final class IngressAdapter extends MessageProducerSupport {
     }
 
     /** Messages that have come in so far, on all connections. */
-    long arrivals() {
+    public long arrivals() {
         return arrivals.get();
     }
 
@@ -251,6 +288,7 @@ public final class IngressAdapter extends MessageProducerSupport {
     private void receive(
             SubscribingConnection connection, List<InboundPublish> publishes, Qos2Deduplicator unreleased) {
         boolean skipRetained = connection == replayingRetained;
+        RetainedReplay requested = replay;
         AckSequence owed = sequence(connection);
         long now = loop.nanoTime();
         long arrivedAt = runtime.wallClock().millis();
@@ -262,10 +300,14 @@ public final class IngressAdapter extends MessageProducerSupport {
             if (ticket != null && unreleased.isRedelivery(publish, ticket)) {
                 continue;
             }
-            if (isApplicationMessage(publish) && !(skipRetained && publish.retain()) && isWanted(publish)) {
-                BridgeMessage message = publish.message(arrivedAt);
+            RetainedReplay origin = requested != null && requested.isCopy(connection, publish) ? requested : null;
+            BridgeMessage message = publish.message(arrivedAt);
+            if (isApplicationMessage(publish)
+                    && !(skipRetained && publish.retain())
+                    && isWanted(publish, origin != null && origin.includesOwn())
+                    && retainedPolicy.admit(message, origin != null)) {
                 bytes += message.weight();
-                wanted.add(new Arrival(this, message, ticket, now));
+                wanted.add(new Arrival(this, message, origin == null ? null : origin.key(), ticket, now));
             } else if (ticket != null) {
                 ticket.stored();
             }
@@ -325,10 +367,10 @@ public final class IngressAdapter extends MessageProducerSupport {
         enqueued.drop(reason, topic, cause);
     }
 
-    private boolean isWanted(InboundPublish publish) {
+    private boolean isWanted(InboundPublish publish, boolean includeOwn) {
         Selection wanted = subscription.wanted();
         String topic = publish.topic();
-        if (wanted.leavesOut(publish) || copies.isOneMore(publish)) {
+        if (wanted.leavesOut(publish, includeOwn) || copies.isOneMore(publish)) {
             return false;
         }
         if (publish.skipped() != null) {
@@ -405,7 +447,12 @@ public final class IngressAdapter extends MessageProducerSupport {
      * A message on its way to the disk, and what is owed for it. {@link #stored}, {@link #unwanted} or {@link #failed} is called, once,
      * by whoever stored the message or did not: it releases what the message held, and its acknowledgement.
      */
-    record Arrival(IngressAdapter adapter, BridgeMessage message, AckSequence.@Nullable Ticket ticket, long sinceNanos)
+    record Arrival(
+            IngressAdapter adapter,
+            BridgeMessage message,
+            @Nullable String key,
+            AckSequence.@Nullable Ticket ticket,
+            long sinceNanos)
             implements AppendListener {
 
         @Override

@@ -1,12 +1,12 @@
 package dev.mqttdq.ingress;
 
 import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Profile;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.ingress.IngressState.Presence;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
@@ -18,15 +18,14 @@ import dev.mqttdq.mqtt.RemoteException.Reason;
 import dev.mqttdq.mqtt.SessionListener;
 import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.mqtt.SharedSubscriptionProbe;
-import dev.mqttdq.mqtt.Suback;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.SupervisedSession;
 import dev.mqttdq.mqtt.TakeoverDetector;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -37,8 +36,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The persistent session at the source of a bridge, with its subscriptions. Where the broker refuses one, it is asked again and
- * again; once it has granted all, filters of an earlier configuration are taken out of the session.
+ * The persistent session at the source of a bridge, with its subscriptions. A refused filter is requested again with
+ * back-off ({@link FilterRequests}); once the broker has granted all, filters of an earlier configuration are taken out of the session.
  *
  * <p>{@link #leave} has the broker forget the session without losing what it holds for it. The filters are unsubscribed, so that
  * other members of its share group get what comes from now on. What the broker had queued before goes on coming in. Only when
@@ -68,8 +67,10 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     private final TakeoverDetector takeovers;
     private final Membership membership;
     private final ResumedBacklog backlog = new ResumedBacklog();
+    private final FilterRequests requests = new FilterRequests();
+    private final BackOff refusals = BackOff.ofSubscription();
     private int disconnects;
-    private boolean retainedWanted;
+    private long arrivalsAtDisconnect;
     private boolean shareGroupVerified;
 
     private boolean started;
@@ -150,6 +151,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
 
     private void setCurrent(@Nullable SubscribingConnection connection) {
         current = connection;
+        requests.clear();
         round++;
     }
 
@@ -236,19 +238,11 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
         }
         takeovers.connected(loop.nanoTime());
         checks.connected(connack, notes.exists(subscription));
-        boolean subscribed = presence == Presence.STAYING
-                && connack.sessionPresent()
-                && subscription.askingAgainReplays(connack.features().version())
-                && !lacksSharedSubscriptions()
-                && !retainedWanted
-                && notes.holds(subscription);
-        tell(true, false, null);
-        if (subscribed) {
-            setCurrent(connection);
-            granted(connection, List.of());
-        } else {
-            beginWith(connection);
+        if (!connack.sessionPresent() && notes.exists(subscription)) {
+            notes.confirm(subscription, List.of());
         }
+        tell(true, false, null);
+        beginWith(connection);
     }
 
     /** Subscribes or unsubscribes, whichever is wanted now. */
@@ -261,7 +255,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
             log.error("{}: {}", subscription.bridge(), problem);
             tell(true, false, problem);
         } else if (presence == Presence.STAYING) {
-            subscribe(connection, BackOff.ofSubscription());
+            subscribe(connection);
         } else {
             notes.leaving(subscription);
             unsubscribe(connection, true);
@@ -272,7 +266,12 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     public void disconnected(RemoteException reason) {
         disconnects++;
         backlog.disconnected(messages.arrivals());
-        takeovers.disconnected(reason, false, loop.nanoTime());
+        recordGrants();
+        // The SUBACK for a filter that is delivering may only have been stuck behind the backlog.
+        boolean delivering = messages.arrivals() > arrivalsAtDisconnect;
+        boolean refused = requests.disconnected(reason, delivering ? notes.confirmed(subscription) : List.of());
+        takeovers.disconnected(reason, refused, loop.nanoTime());
+        arrivalsAtDisconnect = messages.arrivals();
         checkForTakeover();
         setCurrent(null);
         tell(
@@ -289,11 +288,18 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     }
 
     /** Repeating a subscription replays retained messages without interrupting it. */
-    void requestRetained() {
-        retainedWanted = true;
-        if (current != null && presence == Presence.STAYING) {
-            beginWith(current);
+    void requestRetained(RetainedReplay.Request request) {
+        if (current == null || presence != Presence.STAYING) {
+            return;
         }
+        List<TopicFilter> filters = requests.granted().stream()
+                .filter(messages.retainedPolicy()::restores)
+                .toList();
+        SubscribingConnection connection = current;
+        RetainedReplay replay = new RetainedReplay(request, connection, connack, filters);
+        messages.replayBegins(replay);
+        Duration sent = paced(filters, filter -> replay.subscribe(subscription, filter, identifier(filter)));
+        later(sent, () -> awaitSubacks(connection, () -> !replay.isUnansweredOn(connection)));
     }
 
     void windowSaturated(int ceiling) {
@@ -330,54 +336,107 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
                 && !connack.features().sharedSubscriptions();
     }
 
-    private void subscribe(SubscribingConnection connection, BackOff backOff) {
+    private boolean isNumbered() {
+        return subscription.areCopiesNumbered() && connack.features().subscriptionIdentifiers();
+    }
+
+    private int identifier(TopicFilter filter) {
+        return isNumbered() ? Copies.identifier(filter) : 0;
+    }
+
+    private int retainHandling(TopicFilter filter) {
+        if (messages.retainedPolicy().restores(filter)) {
+            return 2;
+        }
+        int configured = subscription.source().retainHandling();
+        return configured == 0 && notes.confirmed(subscription).contains(filter) ? 1 : configured;
+    }
+
+    private void subscribe(SubscribingConnection connection) {
         List<String> earlier = notes.begin(subscription);
-        BrokerSettings source = subscription.source();
-        boolean numbered =
-                subscription.areCopiesNumbered() && connack.features().subscriptionIdentifiers();
-        if (subscription.areCopiesNumbered() && !numbered) {
+        if (subscription.areCopiesNumbered() && !isNumbered()) {
             log.warn(
                     "{}: {} does not support subscription identifiers; messages that match several of {} may be duplicated",
                     subscription.bridge(),
                     called(),
                     Printable.of(subscription.subscribedFilters().toString()));
         }
-        int retainHandling = retainedWanted ? 0 : source.retainHandling();
-        if (!isV5() && retainHandling == 2) {
+        // A filter that a new one overlaps needs an identifier, so it is requested again.
+        boolean keep = subscription.askingAgainReplays(connack.features().version()) && !isNumbered();
+        List<TopicFilter> held = keep ? notes.confirmed(subscription) : List.of();
+        if (!isV5()
+                && subscription.filters().stream()
+                        .anyMatch(filter -> !held.contains(filter) && retainHandling(filter) == 2)) {
             messages.skipRetainedOn(connection);
         }
-        List<TopicFilter> filters = subscription.filters();
-        List<Qos> grants = new ArrayList<>();
+        requests.begin(subscription.filters(), held);
+        requestNext(connection, earlier, true);
+    }
+
+    /** @param changed whether the session has gained a filter or a connection since the last report */
+    private void requestNext(SubscribingConnection connection, List<String> earlier, boolean changed) {
+        List<TopicFilter> filters = requests.next();
+        if (filters.isEmpty()) {
+            allAnswered(connection, earlier, changed);
+            return;
+        }
+        List<Boolean> grants = new ArrayList<>();
+        Duration sent = paced(filters, filter -> {
+            requests.sent(filter);
+            connection.subscribe(
+                    subscription.onWire(filter),
+                    identifier(filter),
+                    subscription.source().subscribeQos(),
+                    retainHandling(filter),
+                    answer(suback -> {
+                        grants.add(requests.answered(filter, suback));
+                        if (grants.size() == filters.size()) {
+                            requestNext(connection, earlier, changed || grants.contains(true));
+                        }
+                    }));
+        });
+        later(sent, () -> awaitSubacks(connection, () -> grants.size() == filters.size()));
+    }
+
+    /** Keeps to the provider's subscription rate, and returns the time that all requests take. */
+    private Duration paced(List<TopicFilter> filters, Consumer<TopicFilter> request) {
+        Profile profile = subscription.source().profile();
         Duration delay = Duration.ZERO;
         for (TopicFilter filter : filters) {
-            Consumer<Suback> result = answer(suback -> {
-                RemoteException refusal = suback.refusal();
-                if (refusal != null) {
-                    String problem =
-                            called() + " refuses " + Printable.of(filter.value()) + ": " + refusal.getMessage();
-                    askAgain(problem, backOff.next(), () -> subscribe(connection, backOff));
-                    return;
-                }
-                grants.add(suback.grantedQos());
-                if (grants.size() == filters.size()) {
-                    retainedWanted = false;
-                    checks.subscribed(Collections.min(grants));
-                    granted(connection, earlier);
-                }
-            });
-            later(
-                    delay,
-                    () -> connection.subscribe(
-                            subscription.onWire(filter),
-                            numbered ? Copies.identifier(filter) : 0,
-                            source.subscribeQos(),
-                            retainHandling,
-                            result));
-            delay = source.profile() == null
-                    ? delay
-                    : delay.plus(source.profile().subscribeInterval());
+            later(delay, () -> request.accept(filter));
+            delay = profile == null ? delay : delay.plus(profile.subscribeInterval());
         }
-        later(delay, () -> awaitSubacks(connection, () -> grants.size() == filters.size()));
+        return delay;
+    }
+
+    private void allAnswered(SubscribingConnection connection, List<String> earlier, boolean changed) {
+        recordGrants();
+        requests.lowestQos().ifPresent(checks::subscribed);
+        if (changed) {
+            messages.subscriptionsChanged(connack.sessionPresent());
+        }
+        Optional<String> refusal = requests.refusal();
+        if (refusal.isEmpty()) {
+            refusals.reset();
+            granted(connection, earlier);
+            return;
+        }
+        // The round goes on, so that a replay of the granted filters can complete.
+        Duration delay = refusals.next();
+        report(called() + " refuses " + refusal.get(), delay);
+        later(delay, () -> {
+            requests.retryRefused();
+            requestNext(connection, earlier, false);
+        });
+    }
+
+    private void recordGrants() {
+        if (!requests.granted().isEmpty()) {
+            notes.confirm(
+                    subscription,
+                    Stream.concat(notes.confirmed(subscription).stream(), requests.granted().stream())
+                            .toList());
+        }
     }
 
     /** A resumed session sends its backlog ahead of the SUBACK, which can take long on a slow link. */
@@ -456,11 +515,15 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     }
 
     private void askAgain(String problem, Duration delay, Runnable question) {
+        report(problem, delay);
+        round++;
+        later(delay, question);
+    }
+
+    private void report(String problem, Duration delay) {
         log.atLevel(problem.equals(state.problem()) ? Level.DEBUG : Level.WARN)
                 .log("{}: {}; retrying in {} s", subscription.bridge(), problem, delay.toSeconds());
         tell(true, false, problem);
-        round++;
-        later(delay, question);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress;
 
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.StoredProperties;
 import java.util.ArrayList;
@@ -36,6 +37,9 @@ public final class LocalSessionNotes {
 
     /** The bridge of a version 1 entry, until one claims it by its client ID. */
     private static final String UNCLAIMED = "";
+
+    /** Replaces the QoS of a filter that the broker has not granted. Every release then sees a difference, and subscribes again. */
+    private static final String UNCONFIRMED = "? ";
 
     private final SessionEntries notes;
     private final DropBaselines dropBaselines;
@@ -200,9 +204,21 @@ public final class LocalSessionNotes {
                         .findFirst();
     }
 
-    /** Whether the session was last subscribed to just this, with this QoS, so that asking again would change nothing. */
-    synchronized boolean holds(LocalSubscription subscription) {
-        return noted(subscription, subscribed(subscription)).equals(lines(subscription.clientId()));
+    /** The filters that the broker has granted to this session for the configured QoS, so that asking again would change nothing. */
+    synchronized List<TopicFilter> confirmed(LocalSubscription subscription) {
+        List<String> lines = exists(subscription) ? lines(subscription.clientId()) : List.of();
+        return subscription.filters().stream()
+                .filter(filter -> lines.contains(confirmedLine(subscription, filter)))
+                .toList();
+    }
+
+    /** Records that the broker has granted exactly these of the configured filters. */
+    synchronized void confirm(LocalSubscription subscription, List<TopicFilter> granted) {
+        Stream<String> configured = subscription.filters().stream()
+                .map(filter -> granted.contains(filter)
+                        ? confirmedLine(subscription, filter)
+                        : UNCONFIRMED + subscription.onWire(filter));
+        note(subscription, Stream.concat(besides(subscription).stream(), configured));
     }
 
     /**
@@ -211,9 +227,8 @@ public final class LocalSessionNotes {
      * @return other filters that the same session may still be subscribed to at the same server
      */
     synchronized List<String> begin(LocalSubscription subscription) {
-        List<String> others = besides(subscription);
-        note(subscription, Stream.concat(others.stream(), subscribed(subscription)));
-        return others.stream().map(LocalSessionNotes::filter).toList();
+        confirm(subscription, confirmed(subscription));
+        return earlierFilters(subscription);
     }
 
     /** The session is subscribed to this and to nothing else. */
@@ -269,8 +284,11 @@ public final class LocalSessionNotes {
     }
 
     private static Stream<String> subscribed(LocalSubscription subscription) {
-        int qos = subscription.source().subscribeQos().value();
-        return subscription.subscribedFilters().stream().map(filter -> qos + " " + filter);
+        return subscription.filters().stream().map(filter -> confirmedLine(subscription, filter));
+    }
+
+    private static String confirmedLine(LocalSubscription subscription, TopicFilter filter) {
+        return subscription.source().subscribeQos().value() + " " + subscription.onWire(filter);
     }
 
     private static String filter(String line) {

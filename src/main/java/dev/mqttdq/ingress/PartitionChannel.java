@@ -58,7 +58,7 @@ public final class PartitionChannel extends AbstractMessageChannel {
 
     private static void append(List<Arrival> arrivals, PartitionQueue queue) {
         queue.append(arrivals.stream()
-                .map(arrival -> new Append(arrival.message(), null, arrival))
+                .map(arrival -> new Append(arrival.message(), arrival.key(), arrival))
                 .toList());
     }
 

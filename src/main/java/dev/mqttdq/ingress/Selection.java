@@ -26,8 +26,17 @@ public record Selection(
         return new Selection(new TopicFilters(List.of(filter)), TopicFilters.NONE, 0, null);
     }
 
-    /** Whether a message is one of those that are to be passed over without a word. */
-    boolean leavesOut(InboundPublish publish) {
-        return excluded.matches(publish.topic()) || site != null && Hops.ledThrough(site, publish.properties());
+    /**
+     * Whether a message is skipped without being counted.
+     *
+     * @param includeOwn whether to accept a message that this site has forwarded before, unless it has used up its hops
+     */
+    boolean leavesOut(InboundPublish publish, boolean includeOwn) {
+        if (excluded.matches(publish.topic())) {
+            return true;
+        }
+        return site != null
+                && Hops.ledThrough(site, publish.properties())
+                && (!includeOwn || (maxHops > 0 && Hops.of(publish.properties()) >= maxHops));
     }
 }

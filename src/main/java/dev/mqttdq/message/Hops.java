@@ -28,8 +28,11 @@ public final class Hops {
         return properties.userProperties().contains(new UserProperty(SITE, site));
     }
 
-    /** The same properties with a site more. */
+    /** The same properties with this site, once. */
     public static MessageProperties through(String site, MessageProperties properties) {
+        if (ledThrough(site, properties)) {
+            return properties;
+        }
         List<UserProperty> all = new ArrayList<>(properties.userProperties());
         all.add(new UserProperty(SITE, site));
         return properties.withUserProperties(all);

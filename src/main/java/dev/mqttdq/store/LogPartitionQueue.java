@@ -14,6 +14,7 @@ import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,6 +62,7 @@ final class LogPartitionQueue implements PartitionQueue {
     private final Deque<Append> appends = new ArrayDeque<>();
     private final Deque<Consumer<PartitionContent>> fetches = new ArrayDeque<>();
     private @Nullable Consumer<PartitionContent> polled;
+    private Predicate<StoredMessage> outdated = message -> false;
     private PartitionSettings settings;
     private @Nullable PartitionStore store;
     private boolean closing;
@@ -111,6 +113,11 @@ final class LogPartitionQueue implements PartitionQueue {
             // There is nothing to answer with before something else is asked for.
             inbox.offerWithoutHaste(request);
         }
+    }
+
+    @Override
+    public void dropOutdated(Predicate<StoredMessage> test) {
+        inbox.offerWithoutHaste(() -> outdated = test);
     }
 
     @Override
@@ -391,7 +398,7 @@ final class LogPartitionQueue implements PartitionQueue {
             PartitionContent content, int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
         List<StoredMessage> batch = new ArrayList<>();
         try {
-            content.handOut(maxMessages, maxBytes, batch);
+            content.handOut(maxMessages, maxBytes, outdated, batch);
         } finally {
             // What is handed out reaches its listener even where reading on failed.
             if (!batch.isEmpty()) {

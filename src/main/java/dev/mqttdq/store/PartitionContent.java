@@ -111,7 +111,8 @@ final class PartitionContent {
         }
 
         MessageTag tag(BridgeMessage message, @Nullable String ownKey, long offset, int bytes) {
-            String key = rules.use() == Use.LATEST_OF_BRIDGE ? message.topic() : ownKey;
+            String topicKey = Append.isRestored(ownKey) ? null : message.topic();
+            String key = rules.use() == Use.LATEST_OF_BRIDGE ? topicKey : ownKey;
             boolean resent = rules.use() == Use.LATEST_OF_BRIDGE && Append.RESENT.equals(ownKey);
             ToIntFunction<BridgeMessage> priority = rules.priority();
             return new MessageTag(
@@ -191,7 +192,7 @@ final class PartitionContent {
      * Adds the next messages to a batch, up to both limits but at least one if there is one; they are handed out then, also
      * those that are in the batch when this throws.
      */
-    void handOut(int maxMessages, long maxBytes, List<StoredMessage> batch) {
+    void handOut(int maxMessages, long maxBytes, Predicate<StoredMessage> outdated, List<StoredMessage> batch) {
         index();
         long now = clock.millis();
         handOut.letGo(now);
@@ -218,6 +219,10 @@ final class PartitionContent {
             }
             StoredMessage message = decode(due);
             if (message == null) {
+                continue;
+            }
+            if (outdated.test(message)) {
+                drop(due, DropReason.REPLACED);
                 continue;
             }
             long heldUntil = settings.use().isQueue() ? message.message().heldUntilMillis() : now;

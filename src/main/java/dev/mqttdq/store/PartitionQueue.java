@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +89,12 @@ public interface PartitionQueue extends AutoCloseable {
      * most one poll may be open: a later one replaces it, and {@link #rewind} withdraws it.
      */
     void poll(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener);
+
+    /**
+     * From now on, shows each message to the test before it is handed out, on the partition's thread. One that the test accepts is
+     * dropped instead ({@link DropReason#REPLACED}).
+     */
+    void dropOutdated(Predicate<StoredMessage> test);
 
     /**
      * Reads again one message that is handed out and unsettled; the batch holds just it. It is empty where the message has

@@ -86,7 +86,7 @@ class LocalSessionNotesTest {
     void aFilterWithAnotherQosIsNotUnsubscribed() {
         notes().settled(subscription("a/#", Qos.AT_LEAST_ONCE));
 
-        assertThat(notes().holds(subscription("a/#", Qos.EXACTLY_ONCE))).isFalse();
+        assertThat(notes().confirmed(subscription("a/#", Qos.EXACTLY_ONCE))).isEmpty();
         assertThat(notes().begin(subscription("a/#", Qos.EXACTLY_ONCE))).isEmpty();
     }
 
@@ -96,10 +96,10 @@ class LocalSessionNotesTest {
 
         notes().begin(subscription("b/#", Qos.EXACTLY_ONCE));
         notes().begin(subscription);
-        assertThat(notes().holds(subscription)).isFalse();
+        assertThat(notes().confirmed(subscription)).isEmpty();
 
         notes().settled(subscription);
-        assertThat(notes().holds(subscription)).isTrue();
+        assertThat(notes().confirmed(subscription)).isEqualTo(subscription.filters());
     }
 
     @Test
@@ -109,7 +109,7 @@ class LocalSessionNotesTest {
 
         notes().leaving(subscription);
 
-        assertThat(notes().holds(subscription)).isFalse();
+        assertThat(notes().confirmed(subscription)).isEmpty();
         assertThat(notes().others(List.of(), "broker:1883")).containsExactly("mqtt-dq-site");
         assertThat(notes().begin(subscription("b/#", Qos.EXACTLY_ONCE))).isEmpty();
     }

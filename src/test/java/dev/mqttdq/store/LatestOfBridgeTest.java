@@ -83,6 +83,20 @@ class LatestOfBridgeTest {
     }
 
     @Test
+    void aRestoredCopyReplacesNothingAndIsDroppedIfItIsOutdated() {
+        try (QueueFixture queue = QueueFixture.open(directory, LATEST)) {
+            queue.queue.dropOutdated(message -> QueueFixture.text(message).equals("outdated"));
+            queue.append("newer");
+            queue.appendKeyed(Append.RESTORED, "outdated");
+            queue.appendKeyed(Append.RESTORED, "copy");
+
+            assertThat(texts(queue.take(2))).containsExactly("newer", "copy");
+            assertThat(queue.settledSnapshot().messages()).isEqualTo(2);
+            assertThat(queue.counters.drop(DropReason.REPLACED)).isOne();
+        }
+    }
+
+    @Test
     void aResentDeadLetterReplacesOnlyOlderResentOnes() {
         PartitionSettings latest =
                 new PartitionSettings(1 << 20, 1 << 30, true, PartitionSettings.Use.LATEST_OF_BRIDGE, QueueLimits.NONE);

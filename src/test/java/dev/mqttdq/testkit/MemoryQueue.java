@@ -25,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -368,6 +369,11 @@ public final class MemoryQueue implements PartitionQueue {
         long inflight = handedOut.size();
         return new PartitionSnapshot(
                 buffered, inflight, buffered + inflight, inflight, deferred.size(), 0, 0, 0, 0, null, false);
+    }
+
+    @Override
+    public void dropOutdated(Predicate<StoredMessage> test) {
+        throw new UnsupportedOperationException("without replacement");
     }
 
     @Override

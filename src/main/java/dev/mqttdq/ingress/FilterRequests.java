@@ -1,0 +1,129 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.mqtt.RemoteException;
+import dev.mqttdq.mqtt.Suback;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the SUBSCRIBE of each filter of a session, so that only refused filters are requested again. Belongs to the session's loop.
+ *
+ * <p>Some brokers refuse a filter by closing the connection. After a close with unanswered requests, filters are therefore requested
+ * one at a time. One that causes repeated closes counts as refused, which lets the others work between its retries.
+ */
+final class FilterRequests {
+
+    private static final int CLOSES_FOR_REFUSAL = 2;
+
+    private final Set<TopicFilter> due = new LinkedHashSet<>();
+    private final Set<TopicFilter> unanswered = new LinkedHashSet<>();
+    private final Set<TopicFilter> granted = new LinkedHashSet<>();
+
+    /** The cause, by filter. */
+    private final Map<TopicFilter, String> refused = new LinkedHashMap<>();
+
+    /** Consecutive closes while only this filter was unanswered. Outlives the connection. */
+    private final Map<TopicFilter, Integer> closes = new HashMap<>();
+
+    private @Nullable Qos lowestQos;
+    private boolean isolating;
+
+    /** @param held the filters that the session has, and that must not be requested again */
+    void begin(List<TopicFilter> filters, List<TopicFilter> held) {
+        clear();
+        for (TopicFilter filter : filters) {
+            if (held.contains(filter)) {
+                granted.add(filter);
+            } else if (closes.getOrDefault(filter, 0) >= CLOSES_FOR_REFUSAL) {
+                refused.put(filter, "it closes the connection on receiving this subscription");
+            } else {
+                due.add(filter);
+            }
+        }
+    }
+
+    /** The filters to request now; none if all are granted or refused. */
+    List<TopicFilter> next() {
+        List<TopicFilter> next = due.stream()
+                .sorted(Comparator.comparing(filter -> closes.getOrDefault(filter, 0)))
+                .limit(isolating ? 1 : due.size())
+                .toList();
+        next.forEach(due::remove);
+        return next;
+    }
+
+    void sent(TopicFilter filter) {
+        unanswered.add(filter);
+    }
+
+    /** Returns whether the filter was granted. */
+    boolean answered(TopicFilter filter, Suback suback) {
+        unanswered.remove(filter);
+        closes.remove(filter);
+        RemoteException refusal = suback.refusal();
+        if (refusal != null) {
+            refused.put(filter, String.valueOf(refusal.getMessage()));
+            return false;
+        }
+        granted.add(filter);
+        lowestQos = lowestQos == null ? suback.grantedQos() : lowestQos.atMost(suback.grantedQos());
+        isolating &= !due.isEmpty() || !refused.isEmpty() || !unanswered.isEmpty();
+        return true;
+    }
+
+    void retryRefused() {
+        due.addAll(refused.keySet());
+        refused.clear();
+    }
+
+    /**
+     * Returns whether a request may have caused the disconnect.
+     *
+     * @param working filters that are above suspicion
+     */
+    boolean disconnected(RemoteException reason, List<TopicFilter> working) {
+        working.forEach(unanswered::remove);
+        boolean suspected = !unanswered.isEmpty() && reason.mayRefuseSubscription();
+        isolating |= suspected;
+        if (suspected && unanswered.size() == 1) {
+            closes.merge(unanswered.iterator().next(), 1, Integer::sum);
+        }
+        clear();
+        return suspected;
+    }
+
+    /** Forgets the requests of the current connection. */
+    void clear() {
+        due.clear();
+        unanswered.clear();
+        granted.clear();
+        refused.clear();
+        lowestQos = null;
+    }
+
+    List<TopicFilter> granted() {
+        return List.copyOf(granted);
+    }
+
+    /** Of the filters granted on this connection. */
+    Optional<Qos> lowestQos() {
+        return Optional.ofNullable(lowestQos);
+    }
+
+    /** The first refused filter and the cause. */
+    Optional<String> refusal() {
+        return refused.entrySet().stream()
+                .findFirst()
+                .map(first -> Printable.of(first.getKey().value()) + ": " + first.getValue());
+    }
+}

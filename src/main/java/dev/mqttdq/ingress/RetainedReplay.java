@@ -1,0 +1,136 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.mqtt.Connack;
+import dev.mqttdq.mqtt.InboundPublish;
+import dev.mqttdq.mqtt.Suback;
+import dev.mqttdq.mqtt.SubscribingConnection;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One request for the retained messages of a source. It tells their copies from live messages on the same connection.
+ *
+ * <p>MQTT 3.1.1 flags exactly the copies. In MQTT 5, live messages keep their retain flag too, so a filter is subscribed with a
+ * special identifier for the replay, and with its usual one right afterwards. Without subscription identifiers, and on any later
+ * connection, copies count as live messages. Thread-safe.
+ */
+public final class RetainedReplay {
+
+    private static final Logger log = LoggerFactory.getLogger(RetainedReplay.class);
+
+    /** Values of the Retain Handling option. */
+    private static final int SEND_RETAINED = 0;
+
+    private static final int SEND_NO_RETAINED = 2;
+
+    /** How a bridge restores retained messages. Called on the connection's thread, except for {@link #restores}. */
+    public interface Policy {
+
+        Policy NONE = new Policy() {
+            @Override
+            public boolean restores(TopicFilter filter) {
+                return false;
+            }
+
+            @Override
+            public boolean admit(BridgeMessage message, boolean copy) {
+                return true;
+            }
+        };
+
+        /** Whether the filter's retained messages are replayed on request, and so not when it is subscribed. */
+        boolean restores(TopicFilter filter);
+
+        /** Sees each message before it is stored. Returns false for a copy that is not needed. */
+        boolean admit(BridgeMessage message, boolean copy);
+    }
+
+    /**
+     * @param key the key with which copies are stored
+     * @param legacyKey the same with MQTT 3.1.1
+     * @param includeOwn whether to accept copies of messages that this site has published at the source
+     */
+    public record Request(String key, String legacyKey, boolean includeOwn) {}
+
+    private final Request request;
+    private final SubscribingConnection connection;
+    private final boolean v5;
+
+    /** Those that mark a copy; empty if the broker supports none. */
+    private final Set<Integer> identifiers;
+
+    private final AtomicInteger unanswered;
+    private volatile boolean failed;
+
+    RetainedReplay(Request request, SubscribingConnection connection, Connack connack, List<TopicFilter> filters) {
+        this.request = request;
+        this.connection = connection;
+        v5 = connack.features().version() == ProtocolVersion.V5;
+        identifiers = v5 && connack.features().subscriptionIdentifiers()
+                ? filters.stream().map(Copies::replayIdentifier).collect(Collectors.toUnmodifiableSet())
+                : Set.of();
+        unanswered = new AtomicInteger(filters.size() * (identifiers.isEmpty() ? 1 : 2));
+    }
+
+    /**
+     * Subscribes again to a filter that the session has.
+     *
+     * @param identifier the filter's usual identifier; 0 for none
+     */
+    void subscribe(LocalSubscription subscription, TopicFilter filter, int identifier) {
+        Consumer<Suback> result = suback -> {
+            if (suback.refusal() != null) {
+                // The filter may have kept the special identifier, which then marks live messages too.
+                failed = true;
+                log.warn(
+                        "{}: cannot restore retained messages: {} refuses {}; check its ACL rules",
+                        subscription.bridge(),
+                        subscription.source().called(),
+                        Printable.of(filter.value()));
+            }
+            unanswered.decrementAndGet();
+        };
+        String onWire = subscription.onWire(filter);
+        Qos qos = subscription.source().subscribeQos();
+        if (identifiers.isEmpty()) {
+            connection.subscribe(onWire, identifier, qos, SEND_RETAINED, result);
+        } else {
+            // One task sends them back to back, because a retained message published in between looks like a copy.
+            connection.execute(() -> {
+                connection.subscribe(onWire, Copies.replayIdentifier(filter), qos, SEND_RETAINED, result);
+                connection.subscribe(onWire, identifier, qos, SEND_NO_RETAINED, result);
+            });
+        }
+    }
+
+    boolean isUnansweredOn(@Nullable SubscribingConnection current) {
+        return current == connection && unanswered.get() > 0;
+    }
+
+    boolean isCopy(SubscribingConnection from, InboundPublish publish) {
+        if (from != connection || !publish.retain()) {
+            return false;
+        }
+        return !v5
+                || (!failed && !publish.subscriptions().isEmpty() && identifiers.containsAll(publish.subscriptions()));
+    }
+
+    boolean includesOwn() {
+        return request.includeOwn();
+    }
+
+    String key() {
+        return v5 ? request.key() : request.legacyKey();
+    }
+}
