@@ -191,6 +191,8 @@ final class ConnectionConverter {
             bridge.put("source", name);
             bridge.put("remote", "local");
             bridge.put("proto_ver", "v5");
+            // mosquitto subscribes again after each reconnect and restart, which brings the remote's retained messages.
+            bridge.put("restore_retained", true);
         }
         bridge.put(
                 "filter_topic", group.stream().map(TopicRule::filter).distinct().toList());

@@ -151,6 +151,7 @@ class MosquittoImportTest {
         assertThat(remote("remote_clientid pump-17;" + topics).link().clientid())
                 .isEqualTo("pump-17");
         assertThat(convert(BRIDGE + topics)).contains("restore_retained = true");
+        assertThat(convert(BRIDGE + "topic config/# in\n")).contains("restore_retained = true");
     }
 
     @Test
