@@ -158,7 +158,8 @@ class RetainedStateIT {
             service.status().awaitOk("up");
             publish(cloud, 1, false, "close", "cmd/door");
 
-            // The first close can duplicate the message in flight, so the broker's log has to show that there was no replay.
+            // The first close can duplicate the message in flight, so the broker's log has to show that there was no
+            // replay.
             await().atMost(PATIENCE).until(() -> values(atSite, "cmd/door").contains("close"));
             assertThat(cloud.log()).containsOnlyOnce("cmd/# (QoS");
             assertThat(service.log()).doesNotContain("same client ID");
