@@ -39,8 +39,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param priority Priority among the bridges to one remote; higher values get most of a saturated link or rate cap.
  * @param remoteSession {@code persistent} resumes the MQTT session after a reconnect, so that QoS 2 messages in flight are not
  *     duplicated.
- * @param restoreRetained Whether to forward the source's retained messages again after each connect to the remote, which may
- *     have restarted without them.
+ * @param restoreRetained Whether to forward the source's retained messages again after each connect to the remote or the
+ *     source. A copy is dropped if a newer message is known. Replaces the source's {@code retain_handling} for this bridge.
  * @param remoteQos QoS for publishing. {@code ${qos}} keeps the message's QoS; {@code at_most_1} downgrades QoS 2 to QoS 1.
  * @param remoteRetain Retain flag for publishing; {@code ${retain}} keeps the message's flag.
  * @param maxPublishRetries Total attempts before a message is dead-lettered; 0 acts as 1. With -1 attempts are unlimited, and
