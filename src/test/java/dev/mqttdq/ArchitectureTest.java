@@ -97,6 +97,16 @@ class ArchitectureTest {
                 .callMethod(System.class, "currentTimeMillis")
                 .orShould()
                 .callMethod(System.class, "nanoTime")),
+        /** The simulation replaces these classes, so the rest of the data path must not go around them. */
+        THE_DATA_PATH_GETS_RANDOMNESS_AND_SOCKETS_FROM_ITS_PLATFORM(root -> noClasses()
+                .that()
+                .resideInAnyPackage(
+                        root + ".ingress..", root + ".egress..", root + ".bridge..", root + ".loop..", root + ".mqtt")
+                .and()
+                .doNotHaveSimpleName("NioPlatform")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("java.util.(concurrent.ThreadLocal)?Random|io.netty.channel.(socket.)?nio..*")),
         NOBODY_SLEEPS(root -> noClasses()
                 .should()
                 .callMethodWhere(calls(Thread.class, "sleep"))

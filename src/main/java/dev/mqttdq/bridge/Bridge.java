@@ -105,7 +105,12 @@ final class Bridge implements Running {
                 new ReceiveBudget(context.network().held()::bytes),
                 new EnqueueCounter(name, counters.queue(), counters::enqueued, context.nanoTime()),
                 counters.source());
-        restore = new RetainedRestore(settings, ingress, counters, context.sources());
+        restore = new RetainedRestore(
+                settings,
+                ingress,
+                counters,
+                context.sources(),
+                context.network().random());
         reconfigureIngress(settings);
         inbound = context.flows().inbound(name + "-in", ingress, PartitionChannel.of(partitions.present()));
         context.network().held().join();
@@ -140,7 +145,7 @@ final class Bridge implements Running {
         ingressLoop.schedule(SURPLUS_CHECK, () -> {
             if (partitions.isSurplusEmpty()) {
                 // Deleting files may take a moment.
-                new Thread(this::retireSurplus, settings.name() + "-surplus").start();
+                context.blockingTasks().execute(this::retireSurplus);
             } else {
                 watchSurplus();
             }

@@ -45,7 +45,8 @@ class BridgeConfiguration {
                 new RemoteLinks(),
                 new SourceSessions(
                         configurations::current,
-                        bridge -> engine.ownership().isLocal(engine.bridgeLogs().root(bridge))));
+                        bridge -> engine.ownership().isLocal(engine.bridgeLogs().root(bridge))),
+                task -> new Thread(task, "bridge-cleanup").start());
         return new BridgeManager(configurations, context, Times.DEFAULT);
     }
 

@@ -7,6 +7,7 @@ import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.store.Engine;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -17,6 +18,7 @@ import java.util.function.LongSupplier;
  * @param mayPurge whether it is certain that what is not enabled is not to be
  * @param nanoTime a monotonic clock
  * @param network serves all connections
+ * @param blockingTasks runs the rare work that must not block a loop
  */
 record BridgeContext(
         Partitions.Opener partitions,
@@ -29,4 +31,5 @@ record BridgeContext(
         InstantSource wallClock,
         Network network,
         RemoteLinks links,
-        SourceSessions sources) {}
+        SourceSessions sources,
+        Executor blockingTasks) {}

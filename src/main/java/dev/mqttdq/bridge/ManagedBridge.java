@@ -4,6 +4,7 @@ import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.egress.flow.FlowStats;
+import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.ingress.LocalSubscription;
 import dev.mqttdq.ingress.LocalSubscription.Instance;
 import dev.mqttdq.ingress.Selection;
@@ -204,18 +205,20 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
     }
 
     private LocalSubscription subscription() {
-        Configuration now = configuration;
-        BridgeSettings settings = settings();
+        return subscription(configuration, settings(), context.sessions());
+    }
+
+    static LocalSubscription subscription(Configuration now, BridgeSettings settings, LocalSessionNotes sessions) {
         String shareGroup = now.cluster().enabled() ? now.shareGroup(settings) : null;
         LocalSubscription subscription = LocalSubscription.of(
-                name,
+                settings.name(),
                 settings.renamedFrom(),
                 settings.source(),
                 new Selection(settings.filterTopic(), settings.excluded(), settings.maxHops(), settings.site()),
                 new Instance(now.nodeName(), shareGroup),
-                context.sessions());
+                sessions);
         return now.subscribersWithClientIdOf(settings.source()).size() > 1
-                ? subscription.sharingClientId(context.sessions())
+                ? subscription.sharingClientId(sessions)
                 : subscription;
     }
 

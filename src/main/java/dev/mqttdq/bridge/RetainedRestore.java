@@ -15,9 +15,9 @@ import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.StoredMessage;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +35,7 @@ final class RetainedRestore implements RetainedReplay.Policy {
     private final RestoreSchedule schedule;
 
     /** Tells the copies of this run from those that an earlier one left in the queue. */
-    private final String run = Long.toHexString(ThreadLocalRandom.current().nextLong());
+    private final String run;
 
     /** Retained messages that arrived since the last reconnect, and so reach the remote anyway. */
     private final RecentValues forwarded = new RecentValues();
@@ -59,7 +59,13 @@ final class RetainedRestore implements RetainedReplay.Policy {
     private long lastEpoch = 1;
     private long lastReconnects;
 
-    RetainedRestore(BridgeSettings settings, IngressAdapter ingress, BridgeCounters counters, SourceSessions sources) {
+    RetainedRestore(
+            BridgeSettings settings,
+            IngressAdapter ingress,
+            BridgeCounters counters,
+            SourceSessions sources,
+            RandomGenerator random) {
+        run = Long.toHexString(random.nextLong());
         this.settings = settings;
         this.ingress = ingress;
         this.counters = counters;

@@ -260,7 +260,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
                                     will,
                                     ConnectionOptions.DEFAULT)
                             .negotiatingVersion(),
-                    new BackOff(),
+                    new BackOff(network.random()),
                     listener);
         }
 

@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,6 +102,7 @@ final class Connector implements SessionListener<PublishingConnection> {
     private final LinkShare link;
     private final FlowControl flow;
     private final SessionResumption resumption;
+    private final BackOff backOff;
     private final CoalescedTask pumpTask;
 
     private BridgeSettings settings;
@@ -130,18 +132,19 @@ final class Connector implements SessionListener<PublishingConnection> {
         Lane lane = shared.runtime().network().lane();
         loop = lane.loopOfBridge(
                 settings.name(), "connector-" + index, shared.runtime().loop()::nanoTime);
+        RandomGenerator random = shared.runtime().network().random();
         window = new InflightWindow(settings.maxInflight());
         link = shared.sending().links().join(settings);
         flow = new FlowControl(window, link, bridgeRate, now());
-        resumption = new SessionResumption(settings);
+        resumption = new SessionResumption(settings, random);
+        backOff = new BackOff(random);
         ackTimeout = new AckTimeout(settings.ackTimeout());
         poison = new PoisonDetector(now());
         takeovers = new TakeoverDetector(clientId);
         outcomes = new DeliveryOutcomes(settings.name(), shared, poison::removed);
         pumpTask = new CoalescedTask(loop, this::pump);
         feeds = feeds(partitions);
-        session = SupervisedSession.publishing(
-                        shared.connections(), loop, lane, this::sessionSettings, new BackOff(), this)
+        session = SupervisedSession.publishing(shared.connections(), loop, lane, this::sessionSettings, backOff, this)
                 .guardedBy(shared.runtime().lease());
         lastProgress = now();
         lastAccepted = lastProgress;
@@ -255,7 +258,7 @@ final class Connector implements SessionListener<PublishingConnection> {
     }
 
     RetryPolicy retryPolicy() {
-        return new RetryPolicy(settings.maxPublishRetries());
+        return new RetryPolicy(settings.maxPublishRetries(), backOff);
     }
 
     FlowStats flowStats() {

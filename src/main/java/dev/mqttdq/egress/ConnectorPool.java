@@ -12,8 +12,7 @@ import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -120,9 +119,9 @@ public final class ConnectorPool {
 
     /** Sends no more, waits so long for what is in flight, then disconnects. */
     public void stop(Duration grace) throws InterruptedException {
-        CountDownLatch idle = new CountDownLatch(connectors.size());
-        onEach(connector -> connector.quiesce(idle::countDown));
-        if (!idle.await(grace.toNanos(), TimeUnit.NANOSECONDS)) {
+        CompletableFuture<?>[] idle =
+                connectors.stream().map(ConnectorPool::quiesce).toArray(CompletableFuture[]::new);
+        if (!runtime.loop().await(CompletableFuture.allOf(idle), grace)) {
             log.info(
                     "{}: stopping with unacknowledged messages; they are resent after the next start", settings.name());
         }
@@ -130,6 +129,12 @@ public final class ConnectorPool {
             connector.loop().executeAndWait(connector::stop, grace);
             connector.loop().close();
         }
+    }
+
+    private static CompletableFuture<Void> quiesce(Connector connector) {
+        CompletableFuture<Void> idle = new CompletableFuture<>();
+        connector.loop().execute(() -> connector.quiesce(() -> idle.complete(null)));
+        return idle;
     }
 
     public boolean isConnected() {

@@ -8,6 +8,7 @@ import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.SessionMarker;
 import dev.mqttdq.mqtt.SessionSettings;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SessionResumption {
 
-    /** A poison message would end every resumed connection. */
+    /** A poison message would end every connection, whether the remote keeps the session or not, and never be isolated. */
     private static final int MAX_FRUITLESS_RESUMES = 3;
 
     /** What to do with a new connection. */
@@ -40,6 +41,7 @@ final class SessionResumption {
 
     private final boolean enabled;
     private final boolean v5;
+    private final RandomGenerator random;
     private Step next = Step.CLEAN_START;
     /** The step of the current attempt, which differs from {@link #next} after {@link #abandon}. */
     private Step requested = Step.CLEAN_START;
@@ -54,7 +56,8 @@ final class SessionResumption {
     private @Nullable Connack sessionLimits;
     private int fruitlessResumes;
 
-    SessionResumption(BridgeSettings settings) {
+    SessionResumption(BridgeSettings settings, RandomGenerator random) {
+        this.random = random;
         enabled = settings.remoteSession() == BridgeSettings.RemoteSession.PERSISTENT;
         v5 = settings.protoVer() == ProtocolVersion.V5;
     }
@@ -67,7 +70,7 @@ final class SessionResumption {
             return clean;
         }
         if (!skipMarker) {
-            requestedMarker = SessionMarker.expecting(next == Step.RESUME ? markerTopic : null);
+            requestedMarker = SessionMarker.expecting(next == Step.RESUME ? markerTopic : null, random);
         }
         return clean.withSessionExpiry(clean.broker().sessionExpiry())
                 .with(clean.options()
@@ -83,7 +86,6 @@ final class SessionResumption {
         sessionLimits = connack.withoutSession();
         next = enabled && !v5 && requested == Step.CLEAN_START ? Step.CREATE : Step.CLEAN_START;
         if (requested == Step.RESUME && connack.sessionPresent()) {
-            fruitlessResumes++;
             return resumable ? Action.RESUME : Action.RECONNECT;
         }
         if (next == Step.CREATE) {
@@ -96,11 +98,7 @@ final class SessionResumption {
 
     /** Returns whether the interrupted exchanges can still be resumed. */
     boolean connectFailed(RemoteException reason) {
-        if (reason.isFailedSessionCheck() && requested == Step.RESUME) {
-            fruitlessResumes++;
-        } else if (reason.isFailedSessionCheck()) {
-            skipMarker = true;
-        }
+        skipMarker |= reason.isFailedSessionCheck() && requested != Step.RESUME;
         // After CREATE, the next attempt may reach a different server, whose session has not been discarded.
         if (reason.isFailedSessionCheck() || next == Step.CREATE) {
             next = Step.CLEAN_START;
@@ -110,7 +108,9 @@ final class SessionResumption {
 
     /** The connection closed with QoS 2 messages in flight. Returns whether to keep them for a resumed session. */
     boolean suspend() {
-        next = markerTopic != null && fruitlessResumes < MAX_FRUITLESS_RESUMES ? Step.RESUME : Step.CLEAN_START;
+        boolean worthTrying = markerTopic != null && fruitlessResumes < MAX_FRUITLESS_RESUMES;
+        next = worthTrying ? Step.RESUME : Step.CLEAN_START;
+        fruitlessResumes += worthTrying ? 1 : 0;
         return next == Step.RESUME;
     }
 

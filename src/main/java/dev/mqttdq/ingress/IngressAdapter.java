@@ -24,8 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -253,16 +251,16 @@ public final class IngressAdapter extends MessageProducerSupport {
      */
     public void drain(Duration limit) throws InterruptedException {
         handOver.shut();
-        CountDownLatch acknowledged = new CountDownLatch(1);
+        CompletableFuture<Void> acknowledged = new CompletableFuture<>();
         loop.execute(() -> tellWhenAcknowledged(acknowledged, DRAINED_CHECKS));
-        acknowledged.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+        loop.await(acknowledged, limit);
     }
 
     /** More than one look: the client may still have a few messages to hand over. */
-    private void tellWhenAcknowledged(CountDownLatch acknowledged, int looks) {
+    private void tellWhenAcknowledged(CompletableFuture<Void> acknowledged, int looks) {
         boolean settled = areSettled();
         if (looks == 0 && settled) {
-            acknowledged.countDown();
+            acknowledged.complete(null);
         } else {
             int left = settled ? looks - 1 : DRAINED_CHECKS;
             loop.schedule(DRAIN_CHECK, () -> tellWhenAcknowledged(acknowledged, left));

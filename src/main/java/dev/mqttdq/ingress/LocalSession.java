@@ -113,7 +113,9 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
                         () -> subscription.sessionSettings(sessionExpiry()),
                         membership,
                         handOver,
-                        subscription.source().isLocal() ? BackOff.ofLocalBroker() : new BackOff(),
+                        subscription.source().isLocal()
+                                ? BackOff.ofLocalBroker(network.random())
+                                : new BackOff(network.random()),
                         this,
                         consumer)
                 .guardedBy(runtime.lease());
@@ -174,6 +176,9 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
 
     void stop() {
         started = false;
+        if (session.isConnecting()) {
+            forgetGrants();
+        }
         session.stop();
         setCurrent(null);
     }
@@ -184,6 +189,9 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
 
     /** Login or certificates are new. The broker keeps the session, and what it holds for it. */
     void reconnect() {
+        if (session.isConnecting()) {
+            forgetGrants();
+        }
         session.reconnect();
     }
 
@@ -238,8 +246,8 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
         }
         takeovers.connected(loop.nanoTime());
         checks.connected(connack, notes.exists(subscription));
-        if (!connack.sessionPresent() && notes.exists(subscription)) {
-            notes.confirm(subscription, List.of());
+        if (!connack.sessionPresent() || connection.isSessionInDoubt()) {
+            forgetGrants();
         }
         tell(true, false, null);
         beginWith(connection);
@@ -267,6 +275,9 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
         disconnects++;
         backlog.disconnected(messages.arrivals());
         recordGrants();
+        if (reason.mayHaveStartedSession()) {
+            forgetGrants();
+        }
         // The SUBACK for a filter that is delivering may only have been stuck behind the backlog.
         boolean delivering = messages.arrivals() > arrivalsAtDisconnect;
         boolean refused = requests.disconnected(reason, delivering ? notes.confirmed(subscription) : List.of());
@@ -428,6 +439,13 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
             requests.retryRefused();
             requestNext(connection, earlier, false);
         });
+    }
+
+    /** The session is new, or may be. Without another SUBSCRIBE, the bridge could stay connected and receive nothing. */
+    private void forgetGrants() {
+        if (notes.exists(subscription)) {
+            notes.confirm(subscription, List.of());
+        }
     }
 
     private void recordGrants() {

@@ -125,7 +125,7 @@ public final class SessionEnds {
                         sessions.hasOtherMembers(key, broker.server()) ? broker.sessionExpiry() : Duration.ZERO),
                 new Membership(key, broker.server(), sessions, TopicFilters.NONE),
                 ReceiveBudget.unlimited(),
-                new BackOff(),
+                new BackOff(runtime.network().random()),
                 ended,
                 SessionEnds::discard);
     }

@@ -1,7 +1,6 @@
 package dev.mqttdq.loop;
 
 import java.time.Duration;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
 
 /**
@@ -27,11 +26,7 @@ public final class BackOff {
      * For what others may try at the same instant, as to connect to a broker or to publish what it refused: 1 s to 60 s, each
      * shortened by up to a quarter at random.
      */
-    public BackOff() {
-        this(() -> ThreadLocalRandom.current().nextLong());
-    }
-
-    BackOff(RandomGenerator random) {
+    public BackOff(RandomGenerator random) {
         this(Duration.ofSeconds(1), LONGEST, random);
     }
 
@@ -42,11 +37,8 @@ public final class BackOff {
     }
 
     /** For the broker beside this service, whose messages wait for it when it is there again: 1 s to 10 s. */
-    public static BackOff ofLocalBroker() {
-        return new BackOff(
-                Duration.ofSeconds(1),
-                Duration.ofSeconds(10),
-                () -> ThreadLocalRandom.current().nextLong());
+    public static BackOff ofLocalBroker(RandomGenerator random) {
+        return new BackOff(Duration.ofSeconds(1), Duration.ofSeconds(10), random);
     }
 
     /** For a subscription that the broker refuses: 5 s to 60 s. */

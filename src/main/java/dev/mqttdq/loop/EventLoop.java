@@ -26,6 +26,7 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
     private final String name;
     private final LongSupplier nanoTime;
     private final ScheduledExecutorService executor;
+    private final Waiter waiter;
     private final boolean shared;
     private final Map<String, String> logged;
 
@@ -44,6 +45,7 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
         this.nanoTime = nanoTime;
         logged = Map.of();
         shared = false;
+        waiter = Waiter.BLOCKING;
         executor = LoopGroup.singleThread(task -> thread = new Thread(task, name));
     }
 
@@ -52,7 +54,14 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
      *
      * @param kind the field of its log lines that has the owner's name
      */
-    public EventLoop(ScheduledExecutorService thread, String kind, String owner, String role, LongSupplier nanoTime) {
+    public EventLoop(
+            ScheduledExecutorService thread,
+            String kind,
+            String owner,
+            String role,
+            LongSupplier nanoTime,
+            Waiter waiter) {
+        this.waiter = waiter;
         name = owner + "-" + role;
         this.nanoTime = nanoTime;
         logged = Map.of(kind, owner);
@@ -101,8 +110,10 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
             }
         });
         try {
-            return ran.completeOnTimeout(false, limit.toNanos(), TimeUnit.NANOSECONDS)
-                    .get();
+            if (!waiter.await(ran, limit)) {
+                ran.complete(false);
+            }
+            return ran.get();
         } catch (InterruptedException e) {
             ran.cancel(false);
             throw e;
@@ -112,6 +123,11 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
             }
             throw new IllegalStateException(name + ": a task failed", e.getCause());
         }
+    }
+
+    /** Waits for work on this or another loop, and returns whether it completed within the limit. Never call it on a loop. */
+    public boolean await(CompletableFuture<?> work, Duration limit) throws InterruptedException {
+        return waiter.await(work, limit);
     }
 
     /** Fails where the caller is not on this loop; that is a bug. */

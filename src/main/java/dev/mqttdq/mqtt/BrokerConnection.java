@@ -8,13 +8,11 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Network.Target;
 import dev.mqttdq.mqtt.transport.ClientTls;
 import dev.mqttdq.mqtt.transport.Tunnels;
-import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoop;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.mqtt.MqttConnAckMessage;
 import io.netty.handler.codec.mqtt.MqttDecoder;
 import io.netty.handler.codec.mqtt.MqttEncoder;
@@ -55,6 +53,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
     private @Nullable Future<?> deadline;
     private @Nullable SessionCheck sessionCheck;
     private boolean probeCreatedSession;
+    private boolean earlierConnectUnanswered;
     private boolean closed;
 
     BrokerConnection(
@@ -116,11 +115,9 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
         long timeout = broker.connectTimeout().toMillis() / target.addresses().size();
         ProxyAddress proxy = broker.access().proxy();
         InetAddress address = settings.inTurn(target.addresses()).get(addressIndex);
-        new Bootstrap()
+        network.platform()
+                .bootstrap()
                 .group(thread)
-                .channel(NioSocketChannel.class)
-                .option(ChannelOption.TCP_NODELAY, true)
-                .option(ChannelOption.SO_KEEPALIVE, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) timeout)
                 .disableResolver()
                 .handler(new ChannelInitializer<>() {
@@ -257,8 +254,16 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
         if (pipeline != null) {
             how.accept(pipeline.connect);
             pipeline.inbound.readUntilClosed();
-            network.closing(pipeline.channel);
+            network.platform().closing(pipeline.channel);
         }
+    }
+
+    /** Whether this attempt has not succeeded, but may have left a new session at the broker. Call it on the I/O thread. */
+    boolean mayHaveStartedSession() {
+        Pipeline last = pipeline;
+        return last != null
+                && last.window == null
+                && (earlierConnectUnanswered || probeCreatedSession || last.connect.isUnanswered());
     }
 
     /** Closes the connection and notifies the listener. */
@@ -268,10 +273,11 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
                 pipeline.inbound.deliverBatch();
             }
             close(ConnectHandler::abort);
-            listener.disconnected(
-                    sessionCheck == null
-                            ? reason
-                            : RemoteException.sessionCheckFailed(String.valueOf(reason.getMessage())));
+            if (sessionCheck != null) {
+                listener.disconnected(RemoteException.sessionCheckFailed(String.valueOf(reason.getMessage())));
+            } else {
+                listener.disconnected(mayHaveStartedSession() ? reason.afterUnansweredConnect() : reason);
+            }
         }
     }
 
@@ -341,7 +347,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
                             new TopicAliases(Packets.topicAliasMaximum(message), connack.maximumPacketSize()));
                 }
                 if (!settings.receiving() && !settings.sessionExpiry().isZero()) {
-                    outbound.randomizePacketIds();
+                    outbound.randomizePacketIds(network.random());
                 }
                 if (probeCreatedSession || !connack.sessionPresent()) {
                     messages.sessionCreated();
@@ -378,6 +384,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
 
         @Override
         public void rejected(int code, RemoteException reason) {
+            earlierConnectUnanswered |= connect.isUnanswered();
             VersionNegotiation next = step.afterRejection(code);
             if (next != null) {
                 open(target, addressIndex, next);

@@ -53,6 +53,7 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
     private State state = State.TRANSPORT_HANDSHAKE;
     private long decoded;
     private boolean readPacket;
+    private boolean unanswered;
 
     ConnectHandler(
             Channel channel, BrokerSettings broker, MqttMessage connect, MqttFrameDecoder frames, Events events) {
@@ -90,6 +91,7 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
     private void sendConnect() {
         if (state == State.TRANSPORT_HANDSHAKE) {
             state = State.AWAITING_CONNACK;
+            unanswered = true;
             channel.eventLoop().execute(() -> channel.writeAndFlush(connect));
         }
     }
@@ -120,6 +122,7 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
         if (state == State.CONNECTED) {
             return;
         }
+        unanswered = false;
         int code =
                 Byte.toUnsignedInt(connack.variableHeader().connectReturnCode().byteValue());
         if (code == 0) {
@@ -167,6 +170,11 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
         } else {
             events.failed(RemoteException.connectFailed(broker, cause));
         }
+    }
+
+    /** Whether CONNECT was sent and no CONNACK has arrived; stays true after the channel closes. */
+    boolean isUnanswered() {
+        return unanswered;
     }
 
     /** The last handler of the pipeline: routes the exceptions of later handlers here. */

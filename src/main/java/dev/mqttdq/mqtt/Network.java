@@ -5,17 +5,8 @@ import dev.mqttdq.config.MemoryBudget;
 import dev.mqttdq.config.ProxyAddress;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.ServerAddress;
-import dev.mqttdq.loop.LoopGroup;
 import dev.mqttdq.mqtt.transport.ClientTls;
-import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
-import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -25,36 +16,21 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
 /**
- * The threads that all connections to brokers share, however many bridges there are. None of them ever waits: names are looked
- * up and certificate files read, anew for each attempt, on threads that may. Attempts that ask for the same while it is under
- * way share the answer: so there is at most one of these for each remote, however long the system takes for a name.
+ * Creates all connections to brokers, and the loops that use them, on one {@link Platform}. Each attempt resolves the host name and
+ * reads the certificate files again, on a thread that may block. Concurrent attempts for one broker share that lookup, so a slow
+ * resolver occupies at most one thread per broker.
  */
 @Component
 public final class Network implements AutoCloseable {
 
-    private static final int THREADS =
-            Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors()));
-    private static final long STOP_SECONDS = 5;
-
-    private final EventLoopGroup threads = new MultiThreadIoEventLoopGroup(
-            THREADS, new DefaultThreadFactory("mqtt-io", true), NioIoHandler.newFactory());
-    private final ChannelGroup closing = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
-    private final ExecutorService lookups = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(task, "mqtt-lookup");
-        thread.setDaemon(true);
-        return thread;
-    });
-    /** Separate from the I/O threads, because a source session occasionally waits for the catalog. */
-    private final LoopGroup ingress = new LoopGroup("ingress", THREADS);
+    private final Platform platform;
 
     private final HeapShare held = new HeapShare(MemoryBudget.OF_PROCESS.bufferBytes(), 16L << 20);
 
@@ -71,6 +47,23 @@ public final class Network implements AutoCloseable {
      */
     record Target(List<InetAddress> addresses, @Nullable SSLContext tls, Login login) {}
 
+    public Network() {
+        this(new NioPlatform());
+    }
+
+    public Network(Platform platform) {
+        this.platform = platform;
+    }
+
+    Platform platform() {
+        return platform;
+    }
+
+    /** For jitter and identifiers. */
+    public RandomGenerator random() {
+        return platform.random();
+    }
+
     /** What all may hold in memory of messages that come in and are not stored yet; of those that go out, as much again. */
     public HeapShare held() {
         return held;
@@ -78,12 +71,13 @@ public final class Network implements AutoCloseable {
 
     /** A loop for the source session of a bridge. */
     public dev.mqttdq.loop.EventLoop ingressLoop(String bridge, LongSupplier nanoTime) {
-        return new dev.mqttdq.loop.EventLoop(ingress.next(), "bridge", bridge, "ingress", nanoTime);
+        return new dev.mqttdq.loop.EventLoop(
+                platform.nextIngressThread(), "bridge", bridge, "ingress", nanoTime, platform.waiter());
     }
 
     /** One of the threads, by turns. */
     public Lane lane() {
-        return new Lane(threads.next());
+        return new Lane(platform.nextIoThread());
     }
 
     /**
@@ -100,12 +94,12 @@ public final class Network implements AutoCloseable {
 
         /** A loop on this thread, whose log lines carry the bridge's name; what runs there must be quick, for others wait. */
         public dev.mqttdq.loop.EventLoop loopOfBridge(String bridge, String role, LongSupplier nanoTime) {
-            return new dev.mqttdq.loop.EventLoop(thread, "bridge", bridge, role, nanoTime);
+            return new dev.mqttdq.loop.EventLoop(thread, "bridge", bridge, role, nanoTime, platform.waiter());
         }
 
         /** The same for a message queue. */
         public dev.mqttdq.loop.EventLoop loopOfQueue(String queue, String role, LongSupplier nanoTime) {
-            return new dev.mqttdq.loop.EventLoop(thread, "queue", queue, role, nanoTime);
+            return new dev.mqttdq.loop.EventLoop(thread, "queue", queue, role, nanoTime, platform.waiter());
         }
 
         /** Creates an unconnected, dedicated connection. */
@@ -198,13 +192,13 @@ public final class Network implements AutoCloseable {
     }
 
     private SharedConnection shared(List<Object> key) {
-        return shared.computeIfAbsent(key, any -> new SharedConnection(this, threads.next()));
+        return shared.computeIfAbsent(key, any -> new SharedConnection(this, platform.nextIoThread()));
     }
 
     /** Completed on a thread that may wait, with the reason where there is no such target. */
     CompletableFuture<Target> find(BrokerSettings broker) {
-        CompletableFuture<Target> answer =
-                underWay.computeIfAbsent(broker, key -> CompletableFuture.supplyAsync(() -> look(key), lookups));
+        CompletableFuture<Target> answer = underWay.computeIfAbsent(
+                broker, key -> CompletableFuture.supplyAsync(() -> look(key), platform.blockingTasks()));
         return answer.whenComplete((target, failure) -> underWay.remove(broker, answer));
     }
 
@@ -238,25 +232,12 @@ public final class Network implements AutoCloseable {
                     }
                     return all;
                 },
-                lookups);
-    }
-
-    /** Makes {@link #close} wait for this channel. */
-    void closing(Channel channel) {
-        closing.add(channel);
+                platform.blockingTasks());
     }
 
     /** Waits for graceful disconnects, then ends the threads. Stop all sessions first. */
     @Override
     public void close() {
-        if (!threads.isShuttingDown()) {
-            // A disconnect may still be queued, and a shutdown closes the channels before it runs the remaining tasks.
-            threads.forEach(thread -> thread.submit(() -> {}).awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS));
-            closing.newCloseFuture().awaitUninterruptibly(ConnectHandler.DISCONNECT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        }
-        threads.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS)
-                .awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS);
-        lookups.shutdown();
-        ingress.close();
+        platform.close();
     }
 }

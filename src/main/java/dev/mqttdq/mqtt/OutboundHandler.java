@@ -17,11 +17,11 @@ import io.netty.util.collection.IntObjectMap;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,8 +109,8 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     }
 
     /** Makes a collision unlikely if a crashed broker restores an earlier session, which holds packet IDs of its own. */
-    void randomizePacketIds() {
-        lastPacketId = ThreadLocalRandom.current().nextInt(PACKET_IDS);
+    void randomizePacketIds(RandomGenerator random) {
+        lastPacketId = random.nextInt(PACKET_IDS);
     }
 
     long bytesWritten() {

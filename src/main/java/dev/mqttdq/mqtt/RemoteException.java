@@ -36,7 +36,8 @@ public class RemoteException extends RuntimeException {
         SUBSCRIBING,
         OTHER_PUBLISHER,
         OWN_RECONNECT,
-        SESSION_CHECK
+        SESSION_CHECK,
+        UNANSWERED_CONNECT
     }
 
     private final Reason reason;
@@ -103,6 +104,16 @@ public class RemoteException extends RuntimeException {
     /** The broker accepted the connection, but its {@link SessionMarker} could not be set or verified. */
     static RemoteException sessionCheckFailed(String why) {
         return new RemoteException(Reason.OTHER, 0, "cannot verify the session: " + why, Kind.SESSION_CHECK);
+    }
+
+    /** This failure of an attempt whose CONNECT was sent but got no CONNACK. */
+    RemoteException afterUnansweredConnect() {
+        return new RemoteException(reason, code, String.valueOf(getMessage()), Kind.UNANSWERED_CONNECT);
+    }
+
+    /** Whether the failed attempt may have started a new, empty session, which the next CONNACK would report as present. */
+    public boolean mayHaveStartedSession() {
+        return kind == Kind.UNANSWERED_CONNECT;
     }
 
     /** See {@link #ownReconnect}. */

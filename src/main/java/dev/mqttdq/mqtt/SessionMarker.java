@@ -1,7 +1,7 @@
 package dev.mqttdq.mqtt;
 
 import java.util.HexFormat;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,9 +17,7 @@ public record SessionMarker(@Nullable String expected, String fresh) {
     private static final String PREFIX = "$mqtt-dq/session/";
 
     /** With a new random topic. */
-    public static SessionMarker expecting(@Nullable String topic) {
-        return new SessionMarker(
-                topic,
-                PREFIX + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong()));
+    public static SessionMarker expecting(@Nullable String topic, RandomGenerator random) {
+        return new SessionMarker(topic, PREFIX + HexFormat.of().toHexDigits(random.nextLong()));
     }
 }

@@ -28,6 +28,9 @@ final class SharedConnection {
     /** The members that know that the broker has started a new session; null if it has not. */
     private @Nullable Set<String> informed;
 
+    /** The members that know of the last unanswered CONNECT; null if there was none. */
+    private @Nullable Set<String> warned;
+
     private @Nullable Will will;
     private volatile @Nullable Attempt attempt;
 
@@ -129,6 +132,11 @@ final class SharedConnection {
         return informed == null || !informed.add(member);
     }
 
+    /** Returns true once for each member after an attempt that may have started a new session unnoticed. */
+    boolean doubtSession(String member) {
+        return warned != null && warned.add(member);
+    }
+
     private void reconnect(String why) {
         Attempt last = attempt;
         if (last != null) {
@@ -181,6 +189,9 @@ final class SharedConnection {
 
         BrokerConnection discard() {
             attempt = null;
+            if (connection.mayHaveStartedSession()) {
+                warned = new HashSet<>();
+            }
             session.close();
             if (ticks != null) {
                 ticks.cancel(false);

@@ -16,6 +16,7 @@ final class SharedSubscriber extends ConnectionUser implements SubscribingConnec
     private final SessionListener<SubscribingConnection> listener;
     private volatile @Nullable Attachment attachment;
     private volatile List<String> blockedBy = List.of();
+    private volatile boolean sessionInDoubt;
 
     SharedSubscriber(
             SharedConnection shared,
@@ -49,6 +50,7 @@ final class SharedSubscriber extends ConnectionUser implements SubscribingConnec
         }
         attachment = new Attachment(connection, session);
         boolean resumed = shared.resumeSession(member.id());
+        sessionInDoubt = shared.doubtSession(member.id());
         if (!resumed) {
             messages.sessionCreated();
         }
@@ -119,6 +121,11 @@ final class SharedSubscriber extends ConnectionUser implements SubscribingConnec
     public boolean isReceiving() {
         Attachment current = attachment;
         return current != null && current.connection.isReceiving();
+    }
+
+    @Override
+    public boolean isSessionInDoubt() {
+        return sessionInDoubt;
     }
 
     @Override

@@ -33,6 +33,11 @@ public interface SubscribingConnection extends MqttConnection {
     /** Whether a response may be queued behind incoming data: messages arrived recently, or backpressure is applied. */
     boolean isReceiving();
 
+    /** Whether an unanswered attempt by another user of this shared connection may have replaced the session with an empty one. */
+    default boolean isSessionInDoubt() {
+        return false;
+    }
+
     /** The other bridges that keep this subscriber from receiving messages on a shared session; empty if there are none. */
     default List<String> blockedBy() {
         return List.of();

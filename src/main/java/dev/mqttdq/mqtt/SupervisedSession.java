@@ -258,6 +258,11 @@ public final class SupervisedSession {
         return delays.after(++failedAttempts % servers == 0 ? unprovenConnections + failedAttempts / servers : 1);
     }
 
+    /** Whether an attempt is waiting for its outcome. */
+    public boolean isConnecting() {
+        return state == State.CONNECTING && attempt != null;
+    }
+
     /** The server of the current connection or attempt. */
     public ServerAddress server() {
         return Objects.requireNonNull(attempt).settings.server();

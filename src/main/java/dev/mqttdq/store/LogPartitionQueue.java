@@ -221,7 +221,7 @@ final class LogPartitionQueue implements PartitionQueue {
             throw new IllegalStateException("a partition cannot be closed by one of its listeners");
         }
         inbox.close(this::beginClosing);
-        finished.join();
+        context.threads().join(finished);
     }
 
     /** Before the store is open, nothing is handed out, so nothing can be settled or given back. */

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** Opens partitions on the logs of any engine. The partitions of a volume share threads, so a hung volume blocks no other. Thread-safe. */
 public final class PartitionQueues {
@@ -15,10 +16,12 @@ public final class PartitionQueues {
     private final InstantSource clock;
     private final LongSupplier nanoTime;
     private final LogStore logs;
-    private final Map<String, StoreThreads> threadsByVolume = new ConcurrentHashMap<>();
+    private final Map<String, StoreExecutor> threadsByVolume = new ConcurrentHashMap<>();
 
     /** Finding a log's volume is I/O, which an event loop that calls {@link #begin} must not wait for. */
-    private final Executor volumeLookups = StoreThreads.pool(2);
+    private final Executor volumeLookups;
+
+    private final Supplier<StoreExecutor> executors;
 
     private final HeapPermits heap;
 
@@ -31,12 +34,24 @@ public final class PartitionQueues {
             InstantSource clock,
             LongSupplier nanoTime,
             String volume,
-            StoreThreads threads,
+            StoreExecutor threads,
             HeapPermits heap,
             StallWatch stalls) {}
 
     /** @param clock the time base of message ages */
     public PartitionQueues(LogStore logs, InstantSource clock, LongSupplier nanoTime) {
+        this(logs, clock, nanoTime, StoreThreads::new, StoreThreads.pool(2));
+    }
+
+    /** @param executors called once for each volume */
+    public PartitionQueues(
+            LogStore logs,
+            InstantSource clock,
+            LongSupplier nanoTime,
+            Supplier<StoreExecutor> executors,
+            Executor volumeLookups) {
+        this.executors = executors;
+        this.volumeLookups = volumeLookups;
         this.logs = logs;
         this.clock = clock;
         this.nanoTime = nanoTime;
@@ -72,7 +87,7 @@ public final class PartitionQueues {
             LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters, boolean countFound) {
         return CompletableFuture.supplyAsync(() -> logs.volume(log), volumeLookups)
                 .thenCompose(volume -> {
-                    StoreThreads threads = threadsByVolume.computeIfAbsent(volume, any -> new StoreThreads());
+                    StoreExecutor threads = threadsByVolume.computeIfAbsent(volume, any -> executors.get());
                     Context context = new Context(
                             id, logs, log, counters, clock, nanoTime, volume, threads, heap, new StallWatch(nanoTime));
                     return new LogPartitionQueue(context, settings, countFound).start();

@@ -1,5 +1,6 @@
 package dev.mqttdq.store;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -11,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * The bounded pool that the partitions of one volume share. A partition runs on one thread at a time. The threads are never interrupted, because
  * an interrupt closes the file that is being written; idle ones exit. Thread-safe.
  */
-final class StoreThreads {
+final class StoreThreads implements StoreExecutor {
 
     /** They mostly wait for fsync, so the count follows a device's useful queue depth rather than the CPU count. */
     static final int THREADS = 16;
@@ -47,7 +48,8 @@ final class StoreThreads {
         return thread;
     }
 
-    void execute(Runnable turn) {
+    @Override
+    public void execute(Runnable turn) {
         active.incrementAndGet();
         pool.execute(() -> {
             try {
@@ -58,17 +60,23 @@ final class StoreThreads {
         });
     }
 
-    Future<?> schedule(Runnable wakeUp, long nanos) {
+    @Override
+    public Future<?> schedule(Runnable wakeUp, long nanos) {
         return timers.schedule(wakeUp, nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Whether an idle partition may wait on its thread for more requests, which saves a handover. */
-    boolean hasSpareThreads() {
+    @Override
+    public boolean hasSpareThreads() {
         return active.get() <= THREADS / 2;
     }
 
-    /** Whether partitions are waiting for a thread. */
-    boolean isSaturated() {
+    @Override
+    public boolean isSaturated() {
         return active.get() > THREADS;
+    }
+
+    @Override
+    public void join(CompletableFuture<?> future) {
+        future.join();
     }
 }

@@ -452,7 +452,8 @@ class BridgeManagerTest {
                 InstantSource.system(),
                 network,
                 new RemoteLinks(),
-                new SourceSessions(configurations::current, bridge -> true));
+                new SourceSessions(configurations::current, bridge -> true),
+                task -> new Thread(task).start());
         manager = new BridgeManager(configurations, parts, new Times(RETRY, stopLimit));
     }
 

@@ -9,13 +9,12 @@ import org.jspecify.annotations.Nullable;
  * Decides whether and when a failed message is retried.
  *
  * @param maxAttempts {@code max_publish_retries}: total attempts; 0 acts as 1, and -1 is unlimited
+ * @param delays between the attempts for a rejected message
  */
-public record RetryPolicy(int maxAttempts) {
+public record RetryPolicy(int maxAttempts, BackOff delays) {
 
     /** Some brokers enforce a size limit that they do not announce. */
     private static final int PACKET_TOO_LARGE = 0x95;
-
-    private static final BackOff BACK_OFF = new BackOff();
 
     /** Returns the reason to dead-letter the message, or null to retry it. */
     @Nullable
@@ -30,6 +29,6 @@ public record RetryPolicy(int maxAttempts) {
     }
 
     Duration backOff(int attempt) {
-        return BACK_OFF.after(attempt);
+        return delays.after(attempt);
     }
 }

@@ -70,7 +70,7 @@ final class LocalPublisher implements SessionListener<PublishingConnection> {
                 loop,
                 lane,
                 () -> settings.get().negotiatingVersion(),
-                new BackOff(),
+                new BackOff(network.random()),
                 this);
     }
 

@@ -183,9 +183,9 @@ public final class DirectoryMarker {
         }
     }
 
-    private static void sync(@Nullable Path directory) throws IOException {
+    private void sync(@Nullable Path directory) throws IOException {
         if (directory != null && Files.isReadable(directory)) {
-            WholeFile.sync(directory);
+            medium.sync(directory);
         }
     }
 

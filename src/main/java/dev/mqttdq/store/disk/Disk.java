@@ -29,6 +29,11 @@ interface Disk {
         return FileChannel.open(file, StandardOpenOption.WRITE);
     }
 
+    /** Makes the directory's new, renamed and deleted entries survive a power failure. */
+    default void sync(Path directory) throws IOException {
+        WholeFile.sync(directory);
+    }
+
     /** Bytes that can still be written to the disk of a directory. */
     default long usableBytes(Path directory) {
         return directory.toFile().getUsableSpace();

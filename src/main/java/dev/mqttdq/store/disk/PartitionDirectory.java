@@ -172,7 +172,7 @@ final class PartitionDirectory {
     /** Makes new, renamed and deleted files outlive a power failure. */
     void sync() {
         try {
-            WholeFile.sync(directory);
+            medium.sync(directory);
         } catch (IOException e) {
             throw DiskErrors.of("cannot sync", directory, e);
         }

@@ -2,11 +2,13 @@ package dev.mqttdq.egress.retry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -94,7 +96,7 @@ class RetryAdviceTest {
 
         @Override
         public RetryPolicy policy() {
-            return new RetryPolicy(maxAttempts);
+            return new RetryPolicy(maxAttempts, new BackOff(new Random(1)));
         }
 
         @Override

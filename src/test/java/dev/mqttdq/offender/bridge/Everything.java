@@ -5,6 +5,7 @@ import com.typesafe.config.Config;
 import dev.mqttdq.offender.Entry;
 import io.netty.channel.Channel;
 import java.io.File;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.h2.mvstore.MVStore;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -21,6 +22,8 @@ abstract class Everything {
     abstract MVStore store();
 
     abstract Channel socket();
+
+    abstract Random dice();
 
     abstract Config hocon();
 

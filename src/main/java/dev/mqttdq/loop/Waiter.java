@@ -1,0 +1,20 @@
+package dev.mqttdq.loop;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/** How a thread that may block waits for work on another. A simulation runs that work instead of blocking. */
+@FunctionalInterface
+public interface Waiter {
+
+    Waiter BLOCKING = (future, limit) -> {
+        CountDownLatch done = new CountDownLatch(1);
+        future.whenComplete((result, failure) -> done.countDown());
+        return done.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+    };
+
+    /** Returns whether the future completed, normally or not, within the limit. */
+    boolean await(CompletableFuture<?> future, Duration limit) throws InterruptedException;
+}

@@ -1,0 +1,36 @@
+package dev.mqttdq.mqtt;
+
+import dev.mqttdq.loop.Waiter;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.random.RandomGenerator;
+
+/** The threads, sockets and random source below a {@link Network}. A simulation replaces them. Thread-safe. */
+public interface Platform extends AutoCloseable {
+
+    /** A thread for connections. Its ticker is their clock. */
+    EventLoop nextIoThread();
+
+    /** A thread for a source session, which occasionally waits for the catalog. */
+    ScheduledExecutorService nextIngressThread();
+
+    /** Runs tasks that block, such as DNS lookups. */
+    Executor blockingTasks();
+
+    /** A bootstrap whose channel type and socket options are set. */
+    Bootstrap bootstrap();
+
+    /** Makes {@link #close} wait briefly for a channel that is disconnecting. */
+    void closing(Channel channel);
+
+    /** For jitter and identifiers; not for secrets. */
+    RandomGenerator random();
+
+    Waiter waiter();
+
+    @Override
+    void close();
+}
