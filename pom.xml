@@ -693,9 +693,19 @@
       <properties>
         <!-- The slow tests run in the default executions, which have several forks. -->
         <excludedGroups>system</excludedGroups>
+        <simulation.seeds>2000</simulation.seeds>
       </properties>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <simulation.seeds>${simulation.seeds}</simulation.seeds>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-dependency-plugin</artifactId>

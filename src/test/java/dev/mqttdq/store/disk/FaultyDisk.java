@@ -36,6 +36,8 @@ final class FaultyDisk implements Disk {
         default void beforeOpen(Path file) throws IOException {}
 
         default void beforeForce(Path file) throws IOException {}
+
+        default void beforeDirectorySync(Path directory) throws IOException {}
     }
 
     FaultyDisk() {
@@ -58,6 +60,11 @@ final class FaultyDisk implements Disk {
     public FileChannel open(Path file) throws IOException {
         watcher.beforeOpen(file);
         return new FaultyChannel(Disk.super.open(file), file, this);
+    }
+
+    @Override
+    public void sync(Path directory) throws IOException {
+        watcher.beforeDirectorySync(directory);
     }
 
     @Override

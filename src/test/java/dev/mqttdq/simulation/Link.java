@@ -1,0 +1,128 @@
+package dev.mqttdq.simulation;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The network path between the service and one broker. It delays bytes, resets connections, refuses them or swallows them. */
+final class Link {
+
+    /** One end of a connection. */
+    interface Endpoint {
+        void receive(byte[] bytes);
+
+        void closedByPeer(boolean reset);
+    }
+
+    enum State {
+        UP,
+        REFUSING,
+        /** TCP connects, and nothing arrives in either direction. */
+        SILENT,
+        /** The broker receives everything, and its responses are lost. */
+        ONE_WAY
+    }
+
+    private final Scheduler scheduler;
+    private final ModelBroker broker;
+    private final Duration latency;
+    private final List<Connection> open = new ArrayList<>();
+    private State state = State.UP;
+
+    Link(Scheduler scheduler, ModelBroker broker, Duration latency) {
+        this.scheduler = scheduler;
+        this.broker = broker;
+        this.latency = latency;
+    }
+
+    /** Null if the connection is refused. */
+    @Nullable
+    Connection connect(Endpoint client) {
+        if (state == State.REFUSING) {
+            return null;
+        }
+        Connection connection = new Connection(client);
+        connection.impair(state);
+        open.add(connection);
+        return connection;
+    }
+
+    /** A connection that has lost bytes stays dead after the link recovers, as behind a NAT that has forgotten it. */
+    void setState(State next) {
+        state = next;
+        if (next == State.REFUSING) {
+            cut();
+        }
+        open.forEach(connection -> connection.impair(next));
+    }
+
+    /** Resets all connections; bytes in transit are lost. */
+    void cut() {
+        List.copyOf(open).forEach(Connection::reset);
+    }
+
+    /** The service's host has lost power, so the broker learns nothing. */
+    void abandon() {
+        open.forEach(connection -> connection.impair(State.SILENT));
+        open.clear();
+    }
+
+    final class Connection {
+
+        private final Endpoint client;
+        private final Endpoint server;
+        private boolean reachesBroker = true;
+        private boolean reachesClient = true;
+
+        private Connection(Endpoint client) {
+            this.client = client;
+            server = broker.accept(this);
+        }
+
+        private void impair(State by) {
+            reachesBroker &= by != State.SILENT;
+            reachesClient &= by != State.SILENT && by != State.ONE_WAY;
+        }
+
+        void sendToBroker(byte[] bytes) {
+            toBroker(() -> server.receive(bytes));
+        }
+
+        void sendToClient(byte[] bytes) {
+            toClient(() -> client.receive(bytes));
+        }
+
+        void closeFromClient() {
+            toBroker(() -> server.closedByPeer(false));
+            scheduler.after(latency, () -> open.remove(this));
+        }
+
+        void closeFromBroker() {
+            toClient(() -> client.closedByPeer(false));
+        }
+
+        private void toBroker(Runnable arrival) {
+            scheduler.after(latency, () -> {
+                if (reachesBroker) {
+                    arrival.run();
+                }
+            });
+        }
+
+        private void toClient(Runnable arrival) {
+            scheduler.after(latency, () -> {
+                if (reachesClient) {
+                    arrival.run();
+                }
+            });
+        }
+
+        private void reset() {
+            open.remove(this);
+            impair(State.SILENT);
+            client.closedByPeer(true);
+            server.closedByPeer(true);
+        }
+    }
+}

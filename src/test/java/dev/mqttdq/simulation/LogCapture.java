@@ -1,0 +1,53 @@
+package dev.mqttdq.simulation;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
+import org.slf4j.Marker;
+import org.slf4j.helpers.FormattingTuple;
+import org.slf4j.helpers.MessageFormatter;
+
+/** Moves the log lines of the simulation's thread into its trace, and fails the run on an exception that a loop caught. */
+final class LogCapture extends TurboFilter implements AutoCloseable {
+
+    private final LoggerContext loggers = (LoggerContext) LoggerFactory.getILoggerFactory();
+    private final Thread thread = Thread.currentThread();
+    private final String threadName = thread.getName();
+    private final Scheduler scheduler;
+    private final Trace trace;
+
+    LogCapture(Scheduler scheduler, Trace trace) {
+        this.scheduler = scheduler;
+        this.trace = trace;
+        loggers.addTurboFilter(this);
+    }
+
+    @Override
+    public FilterReply decide(
+            Marker marker, Logger logger, Level level, String format, Object[] arguments, Throwable thrown) {
+        if (!thread.equals(Thread.currentThread()) || format == null || !level.isGreaterOrEqual(Level.INFO)) {
+            return FilterReply.NEUTRAL;
+        }
+        FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
+        if (logger.getName().startsWith("dev.mqttdq")) {
+            trace.log(line.getMessage());
+        }
+        Throwable cause = thrown == null ? line.getThrowable() : thrown;
+        if (format.contains("bug") || (cause != null && logger.getName().startsWith("io.netty"))) {
+            scheduler.fail(new AssertionError(line.getMessage(), cause));
+        }
+        return FilterReply.DENY;
+    }
+
+    /** Partitions name the thread that they run on. */
+    @Override
+    public void close() {
+        loggers.getTurboFilterList().remove(this);
+        thread.setName(threadName);
+        MDC.clear();
+    }
+}

@@ -1,0 +1,61 @@
+package dev.mqttdq.simulation;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/** A published message and what has become of it. Its payload ends with its ID. */
+final class Message {
+
+    private static final int ID_DIGITS = 8;
+
+    final int id;
+    final String bridge;
+    final String topic;
+    final int qos;
+    final int bytes;
+    /** The destination closes the connection when it receives this message. */
+    final boolean poison;
+
+    final long publishedAt;
+
+    /** The guarantees cover it: the source holds it with QoS 1 or 2, or the service has stored it. */
+    boolean guaranteed;
+
+    boolean stored;
+    /** Dead-lettered, or dropped for a documented reason. */
+    boolean excused;
+
+    int deliveries;
+
+    Message(int id, String bridge, String topic, int qos, int bytes, boolean poison, long publishedAt) {
+        this.id = id;
+        this.bridge = bridge;
+        this.topic = topic;
+        this.qos = qos;
+        this.bytes = Math.max(bytes, ID_DIGITS);
+        this.poison = poison;
+        this.publishedAt = publishedAt;
+    }
+
+    byte[] payload() {
+        byte[] payload = new byte[bytes];
+        Arrays.fill(payload, (byte) id);
+        byte[] digits = "%08d".formatted(id).getBytes(StandardCharsets.US_ASCII);
+        System.arraycopy(digits, 0, payload, bytes - ID_DIGITS, ID_DIGITS);
+        return payload;
+    }
+
+    /** The ID of the payload that ends at this index. */
+    static int id(byte[] bytes, int end) {
+        return Integer.parseInt(new String(bytes, end - ID_DIGITS, ID_DIGITS, StandardCharsets.US_ASCII));
+    }
+
+    boolean isPending() {
+        return guaranteed && deliveries == 0 && !excused;
+    }
+
+    @Override
+    public String toString() {
+        return "#" + id + " (" + topic + ", QoS " + qos + (poison ? ", poison)" : ")");
+    }
+}

@@ -1,0 +1,132 @@
+package dev.mqttdq.simulation;
+
+import dev.mqttdq.message.TopicFilter;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The sessions and routing of an MQTT broker. {@link ModelConnection} speaks the protocol, with mosquitto's quirks. */
+final class ModelBroker {
+
+    /** A message that waits for a subscriber, or is in flight to it. */
+    record Outgoing(Message message, int qos) {}
+
+    /** An incoming message, which for QoS 2 is delivered only at PUBREL. */
+    record Incoming(String topic, byte[] payload) {}
+
+    static final class Session {
+        /** The granted QoS by filter. */
+        final Map<String, Integer> subscriptions = new TreeMap<>();
+
+        final Deque<Outgoing> queued = new ArrayDeque<>();
+        /** By packet ID, in the order of sending; null after PUBREC. */
+        final Map<Integer, @Nullable Outgoing> inflight = new LinkedHashMap<>();
+
+        final Map<Integer, Incoming> unreleased = new TreeMap<>();
+        boolean persistent;
+        int lastPacketId;
+
+        @Nullable
+        ModelConnection connection;
+    }
+
+    final String name;
+    final Scheduler scheduler;
+    final Ledger ledger;
+    final Trace trace;
+    /** Messages per second and connection; 0 for no limit. */
+    final int rateLimit;
+
+    private final Map<String, Session> sessions = new TreeMap<>();
+    private final List<ModelConnection> connections = new ArrayList<>();
+    private int accepted;
+    /** The ACL denies the topics with this suffix; null for none. Only MQTT 5 is affected, as older versions lose such messages. */
+    @Nullable
+    String deniedSuffix;
+
+    ModelBroker(String name, Scheduler scheduler, Ledger ledger, Trace trace, int rateLimit) {
+        this.name = name;
+        this.scheduler = scheduler;
+        this.ledger = ledger;
+        this.trace = trace;
+        this.rateLimit = rateLimit;
+    }
+
+    Link.Endpoint accept(Link.Connection transport) {
+        ModelConnection connection = new ModelConnection(this, transport, name + "/" + ++accepted);
+        connections.add(connection);
+        return connection;
+    }
+
+    /** Disconnects any other client with this ID, and returns its session if that is to be resumed. */
+    @Nullable
+    Session takeOver(String clientId, boolean cleanStart) {
+        Session session = sessions.get(clientId);
+        if (session != null && session.connection != null) {
+            session.connection.close("session taken over");
+        }
+        if (cleanStart) {
+            sessions.remove(clientId);
+        }
+        return sessions.get(clientId);
+    }
+
+    Session create(String clientId) {
+        Session session = new Session();
+        sessions.put(clientId, session);
+        return session;
+    }
+
+    void closed(ModelConnection connection, @Nullable Session session) {
+        connections.remove(connection);
+        if (session != null) {
+            session.connection = null;
+            if (!session.persistent) {
+                sessions.values().remove(session);
+            }
+        }
+    }
+
+    /** A device publishes. */
+    void publish(Message message) {
+        for (Session session : sessions.values()) {
+            session.subscriptions.forEach((filter, granted) -> {
+                int qos = Math.min(granted, message.qos);
+                if (new TopicFilter(filter).matches(message.topic) && (qos > 0 || session.connection != null)) {
+                    message.guaranteed |= qos > 0;
+                    session.queued.add(new Outgoing(message, qos));
+                    if (session.connection != null) {
+                        session.connection.sendQueued();
+                    }
+                }
+            });
+        }
+    }
+
+    /** Restarts without persistence. */
+    void restart() {
+        List.copyOf(connections).forEach(connection -> connection.close("the broker restarts"));
+        for (Session session : sessions.values()) {
+            session.queued.forEach(outgoing -> ledger.lostAtSource(outgoing.message));
+            session.inflight.values().stream()
+                    .filter(outgoing -> outgoing != null)
+                    .forEach(outgoing -> ledger.lostAtSource(outgoing.message));
+        }
+        sessions.clear();
+    }
+
+    /** Another site with the same publishing client IDs connects once, and leaves empty persistent sessions behind. */
+    void replaceSessions(String clientIdPrefix) {
+        for (String clientId : List.copyOf(sessions.keySet())) {
+            if (clientId.startsWith(clientIdPrefix)) {
+                takeOver(clientId, true);
+                create(clientId).persistent = true;
+            }
+        }
+    }
+}

@@ -1,0 +1,274 @@
+package dev.mqttdq.simulation;
+
+import dev.mqttdq.simulation.ModelBroker.Incoming;
+import dev.mqttdq.simulation.ModelBroker.Outgoing;
+import dev.mqttdq.simulation.ModelBroker.Session;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.mqtt.MqttConnectMessage;
+import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
+import io.netty.handler.codec.mqtt.MqttDecoder;
+import io.netty.handler.codec.mqtt.MqttEncoder;
+import io.netty.handler.codec.mqtt.MqttFixedHeader;
+import io.netty.handler.codec.mqtt.MqttMessage;
+import io.netty.handler.codec.mqtt.MqttMessageBuilders;
+import io.netty.handler.codec.mqtt.MqttMessageIdVariableHeader;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import io.netty.handler.codec.mqtt.MqttProperties;
+import io.netty.handler.codec.mqtt.MqttPubReplyMessageVariableHeader;
+import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import io.netty.handler.codec.mqtt.MqttPublishVariableHeader;
+import io.netty.handler.codec.mqtt.MqttQoS;
+import io.netty.handler.codec.mqtt.MqttSubscribeMessage;
+import io.netty.handler.codec.mqtt.MqttTopicSubscription;
+import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The broker's end of a connection. Like mosquitto, it delivers QoS 2 at PUBREL, reports success for an unknown PUBREL, and acknowledges
+ * and drops QoS 1 and 2 messages while 20 QoS 2 exchanges are open.
+ */
+final class ModelConnection implements Link.Endpoint {
+
+    private static final int QUOTA = 20;
+    private static final int NOT_AUTHORIZED = 0x87;
+    private static final int QUOTA_EXCEEDED = 0x97;
+    private static final short NO_SUBSCRIPTION_EXISTED = 0x11;
+
+    private final ModelBroker broker;
+    private final Link.Connection transport;
+    private final String name;
+    private final EmbeddedChannel codec = new EmbeddedChannel(new MqttDecoder(16 << 20, 100), MqttEncoder.INSTANCE);
+    private final Map<Integer, String> aliases = new HashMap<>();
+    private final Deque<Long> publishTimes = new ArrayDeque<>();
+    private @Nullable Session session;
+    private boolean v5;
+    private boolean closed;
+    private int window;
+
+    ModelConnection(ModelBroker broker, Link.Connection transport, String name) {
+        this.broker = broker;
+        this.transport = transport;
+        this.name = name;
+        codec.config().setAllocator(new UnpooledByteBufAllocator(false, true));
+    }
+
+    @Override
+    public void receive(byte[] bytes) {
+        codec.writeInbound(Unpooled.wrappedBuffer(bytes));
+        for (MqttMessage packet; !closed && (packet = codec.readInbound()) != null; ) {
+            broker.ledger.require(packet.decoderResult().isSuccess(), "malformed packet: %s", packet.decoderResult());
+            handle(packet);
+        }
+    }
+
+    @Override
+    public void closedByPeer(boolean reset) {
+        close(reset ? "reset" : "closed by the client");
+    }
+
+    void close(String why) {
+        if (!closed) {
+            closed = true;
+            broker.trace.add(name + " ends: " + why);
+            broker.closed(this, session);
+            transport.closeFromBroker();
+        }
+    }
+
+    private void handle(MqttMessage packet) {
+        MqttMessageType type = packet.fixedHeader().messageType();
+        int id = packet.variableHeader() instanceof MqttMessageIdVariableHeader header ? header.messageId() : 0;
+        if (type != MqttMessageType.PUBLISH && type != MqttMessageType.CONNECT) {
+            broker.trace.add(name + " receives " + type + " " + id);
+        }
+        switch (type) {
+            case CONNECT -> connect((MqttConnectMessage) packet);
+            case PUBLISH -> publish((MqttPublishMessage) packet);
+            case PUBREL -> {
+                Incoming released = session.unreleased.remove(id);
+                if (released != null) {
+                    deliver(released);
+                }
+                reply(MqttMessageType.PUBCOMP, id, 0);
+            }
+            case PUBACK, PUBCOMP -> {
+                acknowledged(session.inflight.remove(id));
+                sendQueued();
+            }
+            case PUBREC -> {
+                acknowledged(session.inflight.replace(id, null));
+                reply(MqttMessageType.PUBREL, id, 0);
+            }
+            case SUBSCRIBE -> subscribe((MqttSubscribeMessage) packet, id);
+            case UNSUBSCRIBE -> unsubscribe((MqttUnsubscribeMessage) packet, id);
+            case PINGREQ -> send(MqttMessage.PINGRESP);
+            default -> close(type.toString());
+        }
+    }
+
+    private void connect(MqttConnectMessage connect) {
+        String clientId = connect.payload().clientIdentifier();
+        boolean clean = connect.variableHeader().isCleanSession();
+        MqttProperties properties = connect.variableHeader().properties();
+        v5 = connect.variableHeader().version() == 5;
+        window = v5 ? number(properties, MqttProperties.RECEIVE_MAXIMUM, QUOTA) : QUOTA;
+        Session resumed = broker.takeOver(clientId, clean);
+        session = resumed == null ? broker.create(clientId) : resumed;
+        session.persistent = v5 ? number(properties, MqttProperties.SESSION_EXPIRY_INTERVAL, 0) != 0 : !clean;
+        session.connection = this;
+        broker.trace.add(
+                "%s receives CONNECT %s, clean=%s, resumed=%s".formatted(name, clientId, clean, resumed != null));
+        MqttProperties limits = new MqttProperties();
+        limits.add(new MqttProperties.IntegerProperty(MqttProperties.RECEIVE_MAXIMUM, QUOTA));
+        limits.add(new MqttProperties.IntegerProperty(MqttProperties.TOPIC_ALIAS_MAXIMUM, 3));
+        send(MqttMessageBuilders.connAck()
+                .returnCode(MqttConnectReturnCode.CONNECTION_ACCEPTED)
+                .sessionPresent(resumed != null)
+                .properties(limits)
+                .build());
+        session.inflight.forEach((id, outgoing) -> {
+            if (outgoing == null) {
+                reply(MqttMessageType.PUBREL, id, 0);
+            } else {
+                send(outgoing, id, true);
+            }
+        });
+        sendQueued();
+    }
+
+    private static int number(MqttProperties properties, int id, int absent) {
+        return properties.getProperty(id) instanceof MqttProperties.IntegerProperty number ? number.value() : absent;
+    }
+
+    private void publish(MqttPublishMessage publish) {
+        int qos = publish.fixedHeader().qosLevel().value();
+        int id = publish.variableHeader().packetId();
+        Incoming incoming = new Incoming(topic(publish.variableHeader()), ByteBufUtil.getBytes(publish.payload()));
+        publish.release();
+        if (incoming.topic().startsWith("$")) {
+            if (session.subscriptions.containsKey(incoming.topic())) {
+                send(packet(incoming.topic(), incoming.payload(), 0, 0, false));
+            }
+            return;
+        }
+        Message message = broker.ledger.of(incoming.payload());
+        broker.trace.add(name + " receives PUBLISH " + id + " with QoS " + qos + ": " + message);
+        checkRate();
+        MqttMessageType response = qos == 1 ? MqttMessageType.PUBACK : MqttMessageType.PUBREC;
+        if (message.poison) {
+            close("poison message");
+        } else if (qos == 0) {
+            deliver(incoming);
+        } else if (qos == 2 && session.unreleased.containsKey(id)) {
+            reply(response, id, 0);
+        } else if (v5 && broker.deniedSuffix != null && incoming.topic().endsWith(broker.deniedSuffix)) {
+            broker.ledger.rejected(message);
+            reply(response, id, NOT_AUTHORIZED);
+        } else if (session.unreleased.size() >= QUOTA) {
+            broker.ledger.require(!v5, "%s exceeds the Receive Maximum", message);
+            reply(response, id, v5 ? QUOTA_EXCEEDED : 0);
+        } else {
+            if (qos == 1) {
+                deliver(incoming);
+            } else {
+                session.unreleased.put(id, incoming);
+            }
+            reply(response, id, 0);
+        }
+    }
+
+    private String topic(MqttPublishVariableHeader header) {
+        int alias = number(header.properties(), MqttProperties.TOPIC_ALIAS, 0);
+        if (alias > 0 && !header.topicName().isEmpty()) {
+            aliases.put(alias, header.topicName());
+        }
+        return alias > 0 ? aliases.getOrDefault(alias, "unknown alias") : header.topicName();
+    }
+
+    /** Allows the service's burst of a tenth of a second. */
+    private void checkRate() {
+        long now = broker.scheduler.nanoTime();
+        publishTimes.add(now);
+        publishTimes.removeIf(time -> now - time >= Duration.ofSeconds(1).toNanos());
+        broker.ledger.require(
+                broker.rateLimit == 0 || publishTimes.size() <= broker.rateLimit * 1.1 + 1,
+                "%s received %d messages in a second",
+                name,
+                publishTimes.size());
+    }
+
+    private void deliver(Incoming incoming) {
+        broker.ledger.delivered(broker.ledger.of(incoming.payload()), incoming.topic());
+    }
+
+    private void acknowledged(@Nullable Outgoing outgoing) {
+        if (outgoing != null) {
+            broker.ledger.acknowledgedToSource(outgoing.message());
+        }
+    }
+
+    private void subscribe(MqttSubscribeMessage subscribe, int id) {
+        MqttMessageBuilders.SubAckBuilder suback = MqttMessageBuilders.subAck().packetId(id);
+        for (MqttTopicSubscription subscription : subscribe.payload().topicSubscriptions()) {
+            session.subscriptions.put(
+                    subscription.topicFilter(), subscription.qualityOfService().value());
+            suback.addGrantedQos(subscription.qualityOfService());
+        }
+        send(suback.build());
+    }
+
+    private void unsubscribe(MqttUnsubscribeMessage unsubscribe, int id) {
+        MqttMessageBuilders.UnsubAckBuilder unsuback =
+                MqttMessageBuilders.unsubAck().packetId(id);
+        for (String filter : unsubscribe.payload().topics()) {
+            unsuback.addReasonCode(session.subscriptions.remove(filter) == null ? NO_SUBSCRIPTION_EXISTED : 0);
+        }
+        send(unsuback.build());
+    }
+
+    void sendQueued() {
+        while (!session.queued.isEmpty() && session.inflight.size() < window) {
+            Outgoing next = session.queued.remove();
+            if (next.qos() > 0) {
+                session.inflight.put(++session.lastPacketId, next);
+            }
+            send(next, session.lastPacketId, false);
+        }
+    }
+
+    private void send(Outgoing outgoing, int id, boolean duplicate) {
+        Message message = outgoing.message();
+        broker.trace.add(name + " sends PUBLISH " + id + ": " + message);
+        send(packet(message.topic, message.payload(), outgoing.qos(), id, duplicate));
+    }
+
+    private static MqttMessage packet(String topic, byte[] payload, int qos, int id, boolean duplicate) {
+        return new MqttPublishMessage(
+                new MqttFixedHeader(MqttMessageType.PUBLISH, duplicate, MqttQoS.valueOf(qos), false, 0),
+                new MqttPublishVariableHeader(topic, id),
+                Unpooled.wrappedBuffer(payload));
+    }
+
+    private void reply(MqttMessageType type, int id, int reasonCode) {
+        MqttQoS flags = type == MqttMessageType.PUBREL ? MqttQoS.AT_LEAST_ONCE : MqttQoS.AT_MOST_ONCE;
+        send(new MqttMessage(
+                new MqttFixedHeader(type, false, flags, false, 0),
+                new MqttPubReplyMessageVariableHeader(id, (byte) reasonCode, MqttProperties.NO_PROPERTIES)));
+    }
+
+    private void send(MqttMessage packet) {
+        codec.writeOutbound(packet);
+        ByteBuf bytes = codec.readOutbound();
+        transport.sendToClient(ByteBufUtil.getBytes(bytes));
+        bytes.release();
+    }
+}

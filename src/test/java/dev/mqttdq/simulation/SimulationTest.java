@@ -1,0 +1,50 @@
+package dev.mqttdq.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.FileSystems;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The delivery guarantees hold for a fixed set of seeds. {@code -Dsimulation.seeds} sets how many. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SimulationTest {
+
+    private final Simulator simulator = new Simulator();
+
+    @BeforeEach
+    void requireInodes() {
+        assumeTrue(
+                FileSystems.getDefault().supportedFileAttributeViews().contains("unix"),
+                "the simulated disk needs a Unix file system");
+    }
+
+    @AfterAll
+    void close() {
+        simulator.close();
+    }
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Long.getLong("simulation.seeds", 150));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void theGuaranteesHold(long seed) {
+        assertThat(simulator.run(seed).delivered()).isPositive();
+    }
+
+    @Test
+    void aSeedReproducesItsRun() {
+        for (long seed = 1; seed <= 8; seed++) {
+            assertThat(simulator.run(seed)).as("seed %d", seed).isEqualTo(simulator.run(seed));
+        }
+        assertThat(simulator.run(1)).isNotEqualTo(simulator.run(2));
+    }
+}

@@ -1,0 +1,76 @@
+package dev.mqttdq.simulation;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.integration.config.EnableIntegration;
+import org.springframework.integration.dsl.context.IntegrationFlowContext;
+import org.springframework.util.FileSystemUtils;
+
+/** Runs simulations one after another. They share a Spring Integration context, which is slow to start. */
+public final class Simulator implements AutoCloseable {
+
+    private static final Path MEMORY = Path.of("/dev/shm");
+
+    private final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext(Flows.class);
+
+    @EnableIntegration
+    static class Flows {}
+
+    /** @throws AssertionError with the seed, the settings and the trace, if an invariant is violated */
+    Simulation.Result run(long seed) {
+        try {
+            Path directory = Files.isWritable(MEMORY)
+                    ? Files.createTempDirectory(MEMORY, "simulation")
+                    : Files.createTempDirectory("simulation");
+            try {
+                return new Simulation(seed, directory, context.getBean(IntegrationFlowContext.class)).run();
+            } finally {
+                FileSystemUtils.deleteRecursively(directory);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        context.close();
+    }
+
+    /** {@code <minutes> [first seed]} lists the failing seeds; {@code --seed <seed>} prints the trace of one. */
+    public static void main(String[] arguments) {
+        ((Logger) LoggerFactory.getLogger("org.springframework")).setLevel(Level.WARN);
+        int failures = 0;
+        try (Simulator simulator = new Simulator()) {
+            if (arguments[0].equals("--seed")) {
+                System.out.println(simulator.run(Long.parseLong(arguments[1])));
+                return;
+            }
+            long end = System.nanoTime()
+                    + (long) (Double.parseDouble(arguments[0])
+                            * Duration.ofMinutes(1).toNanos());
+            long first = arguments.length > 1 ? Long.parseLong(arguments[1]) : System.currentTimeMillis();
+            long seed = first;
+            long delivered = 0;
+            for (; System.nanoTime() - end < 0; seed++) {
+                try {
+                    delivered += simulator.run(seed).delivered();
+                } catch (AssertionError violation) {
+                    failures++;
+                    System.out.println(
+                            violation.getMessage().lines().findFirst().orElseThrow());
+                }
+            }
+            System.out.printf(
+                    "Seeds %d to %d: %d failed, %d messages delivered%n", first, seed - 1, failures, delivered);
+        }
+        System.exit(failures == 0 ? 0 : 1);
+    }
+}
