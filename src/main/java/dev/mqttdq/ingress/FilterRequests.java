@@ -62,6 +62,10 @@ final class FilterRequests {
         return next;
     }
 
+    boolean hasNext() {
+        return !due.isEmpty();
+    }
+
     void sent(TopicFilter filter) {
         unanswered.add(filter);
     }

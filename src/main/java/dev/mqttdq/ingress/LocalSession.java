@@ -69,6 +69,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     private final ResumedBacklog backlog = new ResumedBacklog();
     private final FilterRequests requests = new FilterRequests();
     private final BackOff refusals = BackOff.ofSubscription();
+    private @Nullable String loggedProblem;
     private int disconnects;
     private long arrivalsAtDisconnect;
     private boolean shareGroupVerified;
@@ -154,6 +155,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     private void setCurrent(@Nullable SubscribingConnection connection) {
         current = connection;
         requests.clear();
+        loggedProblem = null;
         round++;
     }
 
@@ -309,7 +311,11 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
         SubscribingConnection connection = current;
         RetainedReplay replay = new RetainedReplay(request, connection, connack, filters);
         messages.replayBegins(replay);
-        Duration sent = paced(filters, filter -> replay.subscribe(subscription, filter, identifier(filter)));
+        // A replay takes up to two requests per filter.
+        Duration sent = paced(
+                filters,
+                subscribeInterval().multipliedBy(2),
+                filter -> replay.subscribe(subscription, filter, identifier(filter)));
         later(sent, () -> awaitSubacks(connection, () -> !replay.isUnansweredOn(connection)));
     }
 
@@ -392,7 +398,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
             return;
         }
         List<Boolean> grants = new ArrayList<>();
-        Duration sent = paced(filters, filter -> {
+        Duration sent = paced(filters, subscribeInterval(), filter -> {
             requests.sent(filter);
             connection.subscribe(
                     subscription.onWire(filter),
@@ -401,21 +407,36 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
                     retainHandling(filter),
                     answer(suback -> {
                         grants.add(requests.answered(filter, suback));
+                        refusal().ifPresent(problem -> tell(true, false, problem));
                         if (grants.size() == filters.size()) {
-                            requestNext(connection, earlier, changed || grants.contains(true));
+                            Runnable next = () -> requestNext(connection, earlier, changed || grants.contains(true));
+                            if (requests.hasNext()) {
+                                later(subscribeInterval(), next);
+                            } else {
+                                next.run();
+                            }
                         }
                     }));
         });
         later(sent, () -> awaitSubacks(connection, () -> grants.size() == filters.size()));
     }
 
-    /** Keeps to the provider's subscription rate, and returns the time that all requests take. */
-    private Duration paced(List<TopicFilter> filters, Consumer<TopicFilter> request) {
+    private Optional<String> refusal() {
+        return requests.refusal().map(refusal -> called() + " refuses " + refusal);
+    }
+
+    /** Keeps to the provider's subscription rate. */
+    private Duration subscribeInterval() {
         Profile profile = subscription.source().profile();
+        return profile == null ? Duration.ZERO : profile.subscribeInterval();
+    }
+
+    /** Returns the time that all requests take. */
+    private Duration paced(List<TopicFilter> filters, Duration interval, Consumer<TopicFilter> request) {
         Duration delay = Duration.ZERO;
         for (TopicFilter filter : filters) {
             later(delay, () -> request.accept(filter));
-            delay = profile == null ? delay : delay.plus(profile.subscribeInterval());
+            delay = delay.plus(interval);
         }
         return delay;
     }
@@ -426,7 +447,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
         if (changed) {
             messages.subscriptionsChanged(connack.sessionPresent());
         }
-        Optional<String> refusal = requests.refusal();
+        Optional<String> refusal = refusal();
         if (refusal.isEmpty()) {
             refusals.reset();
             granted(connection, earlier);
@@ -434,7 +455,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
         }
         // The round goes on, so that a replay of the granted filters can complete.
         Duration delay = refusals.next();
-        report(called() + " refuses " + refusal.get(), delay);
+        report(refusal.get(), delay);
         later(delay, () -> {
             requests.retryRefused();
             requestNext(connection, earlier, false);
@@ -539,8 +560,9 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
     }
 
     private void report(String problem, Duration delay) {
-        log.atLevel(problem.equals(state.problem()) ? Level.DEBUG : Level.WARN)
+        log.atLevel(problem.equals(loggedProblem) ? Level.DEBUG : Level.WARN)
                 .log("{}: {}; retrying in {} s", subscription.bridge(), problem, delay.toSeconds());
+        loggedProblem = problem;
         tell(true, false, problem);
     }
 

@@ -37,9 +37,9 @@ class HungStorageTest {
 
     @Test
     void aHungVolumeDoesNotStopAnother() {
+        QueueFixture healthy = open("/healthy/0");
         List<QueueFixture> hung = hangMorePartitionsThanThreads();
 
-        QueueFixture healthy = open("/healthy/0");
         healthy.append("delivered");
 
         assertThat(healthy.take(1)).extracting(QueueFixture::text).containsExactly("delivered");
