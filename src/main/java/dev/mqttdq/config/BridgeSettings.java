@@ -15,6 +15,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * One bridge, its remote included: two equal ones need no rebuild.
  *
  * @param name its key in {@code bridges}
+ * @param defaults the configuration's top-level setting
  * @param enable Whether the bridge runs. Disabling it purges its queue.
  * @param renamedFrom The bridge's previous name. It takes over the backlog on disk and the session at the source.
  * @param source The broker to subscribe to: {@code local}, or a name in <code>remotes</code>.
@@ -57,6 +58,7 @@ import org.springframework.boot.context.properties.bind.Name;
  */
 public record BridgeSettings(
         String name,
+        Defaults defaults,
         @DefaultValue("true") boolean enable,
         @Nullable String renamedFrom,
         @Quiet @DefaultValue(BrokerSettings.LOCAL) BrokerSettings source,
