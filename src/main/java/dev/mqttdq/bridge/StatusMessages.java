@@ -55,7 +55,6 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
     private static final Logger log = LoggerFactory.getLogger(StatusMessages.class);
     private static final JsonMapper JSON = JsonMapper.shared();
     private static final Duration LOOK = Duration.ofSeconds(1);
-    private static final Duration KEEP_ALIVE = Duration.ofSeconds(30);
     private static final Duration ANSWER = Duration.ofSeconds(30);
     private static final Duration GOODBYE = Duration.ofSeconds(2);
 
@@ -253,7 +252,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
                                     // 23 bytes with the default prefix, which every broker accepts.
                                     (broker.isLocal() ? "mqtt-dq-" : broker.clientidPrefix()) + "status-"
                                             + ClientIdHash.of(name + "@" + node),
-                                    KEEP_ALIVE,
+                                    broker.keepalive(),
                                     Duration.ZERO,
                                     0,
                                     0,
@@ -299,7 +298,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
                 return;
             }
             long now = sender.loop.nanoTime();
-            if (asked != null && now - asked >= ANSWER.toNanos()) {
+            if (asked != null && now - asked >= ANSWER.toNanos() && !present.isTransferring()) {
                 session.renew(new RemoteException(Reason.TIMEOUT, "no acknowledgement of a status message"));
                 return;
             }

@@ -11,15 +11,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Sends PINGREQ and detects a dead link. It sits next to the socket, so that part of a TLS record, WebSocket frame or packet counts
+ * Pings an idle connection and detects a dead link. It sits next to the socket, so that part of a TLS record, WebSocket frame or packet counts
  * as activity. Silence is not counted during backpressure or while outgoing data is in transit.
  */
 final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
-
-    private static final int PINGS_PER_KEEP_ALIVE = 2;
-
-    /** One and a half keep-alive periods, as for brokers. Pings are counted, not time, because this process may be suspended. */
-    private static final int MAX_SILENT_INTERVALS = 3;
 
     /** More than a second's ping responses, including TLS and WebSocket framing. */
     private static final int DATA_BYTES = 100;
@@ -30,7 +25,7 @@ final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
     private final BooleanSupplier backpressure;
     private final Consumer<RemoteException> lost;
     private boolean active;
-    private int silentIntervals;
+    private long writtenAtLastTick;
     private long bytesThisSecond;
     private int secondsWithoutData = RECEIVING_SECONDS;
     private volatile boolean receiving;
@@ -45,7 +40,8 @@ final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
     void start(Channel channel, Duration keepAlive) {
         repeat(channel, Duration.ofSeconds(1), this::sample);
         if (!keepAlive.isZero()) {
-            repeat(channel, keepAlive.dividedBy(PINGS_PER_KEEP_ALIVE), this::ping);
+            PingSchedule schedule = new PingSchedule(keepAlive);
+            repeat(channel, keepAlive.dividedBy(PingSchedule.TICKS_PER_KEEP_ALIVE), () -> tick(schedule));
         }
     }
 
@@ -70,15 +66,18 @@ final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
         receiving = secondsWithoutData < RECEIVING_SECONDS;
     }
 
-    private void ping() {
-        silentIntervals =
-                active || backpressure.getAsBoolean() || outbound.hasDataInTransit() ? 0 : silentIntervals + 1;
+    private void tick(PingSchedule schedule) {
+        PingSchedule.Action action = schedule.tick(
+                outbound.bytesWritten() != writtenAtLastTick,
+                active,
+                backpressure.getAsBoolean() || outbound.hasDataInTransit());
         active = false;
-        if (silentIntervals >= MAX_SILENT_INTERVALS) {
+        if (action == PingSchedule.Action.CLOSE) {
             lost.accept(RemoteException.keepAliveTimeout());
-        } else {
+        } else if (action == PingSchedule.Action.PING) {
             outbound.ping();
         }
+        writtenAtLastTick = outbound.bytesWritten();
     }
 
     /** See {@link SubscribingConnection#isReceiving}. Thread-safe. */
