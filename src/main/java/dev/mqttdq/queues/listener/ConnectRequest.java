@@ -117,8 +117,8 @@ final class ConnectRequest {
     }
 
     /** How many unacknowledged messages it may be sent; what MQTT 5 says where the client does not (3.1.2.11.3). */
-    int window(Limits limits) {
-        return mqtt5() ? number(MqttProperties.RECEIVE_MAXIMUM, DeliveryWindow.LARGEST) : limits.window();
+    int window() {
+        return mqtt5() ? number(MqttProperties.RECEIVE_MAXIMUM, DeliveryWindow.LARGEST) : DeliveryWindow.LARGEST;
     }
 
     /** How long it wants to be silent, in seconds; 0: for ever. */

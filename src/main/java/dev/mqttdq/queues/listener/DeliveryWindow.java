@@ -54,7 +54,7 @@ final class DeliveryWindow {
         unsent = context.unsent();
         reports = context.reports();
         wakeSoon = () -> channel.eventLoop().execute(this::wake);
-        window = request.window(context.limits());
+        window = request.window();
     }
 
     ClientName client() {

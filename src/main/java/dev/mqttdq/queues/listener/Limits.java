@@ -14,7 +14,7 @@ import java.time.Duration;
  * @param packetBytes largest packet that is read, in bytes
  * @param clientIdLength longest client id, in characters
  * @param subscriptions of one client
- * @param window unacknowledged messages of a client that has no Receive Maximum, as before MQTT 5
+ * @param window messages that a client has published and that are not stored yet; reading pauses at this number
  * @param unreadAnswers answers that a client has not read; more of them end its connection
  * @param unsentBytes messages that wait for one client's socket; no more is sent to it above that
  * @param allUnsentBytes the same for all clients together, but for one message of {@link UnsentBytes#SMALL} bytes for each

@@ -143,14 +143,14 @@ class DeliveryIT {
     }
 
     @Test
-    void sendsNoMoreThanAWindowToClientsThatCannotNameOne() {
-        IntStream.range(0, Limits.DEFAULT.window() + 50).forEach(i -> queues.publish("orders", "t", "" + i));
+    void addsNoLimitOfItsOwnForClientsWithoutAReceiveMaximum() {
+        IntStream.range(0, 500).forEach(i -> queues.publish("orders", "t", "" + i));
         try (WireClient client = WireClient.mqtt3(fixture.port(), "c")) {
             client.subscribe("$queue/orders");
-            IntStream.range(0, Limits.DEFAULT.window()).forEach(i -> client.nextPublish());
+            IntStream.range(0, 500).forEach(i -> client.nextPublish());
             client.ping();
 
-            assertThat(queues.inflight("orders")).isEqualTo(Limits.DEFAULT.window());
+            assertThat(queues.inflight("orders")).isEqualTo(500);
         }
     }
 
