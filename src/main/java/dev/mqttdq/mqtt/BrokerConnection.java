@@ -6,7 +6,7 @@ import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.ProxyAddress;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Network.Target;
-import dev.mqttdq.mqtt.transport.ClientTls;
+import dev.mqttdq.mqtt.transport.TlsClient;
 import dev.mqttdq.mqtt.transport.Tunnels;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -118,13 +118,13 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
         network.platform()
                 .bootstrap()
                 .group(thread)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) timeout)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) Math.min(timeout, Integer.MAX_VALUE))
                 .disableResolver()
                 .handler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
                         if (proxy != null) {
-                            channel.pipeline().addLast(Tunnels.through(proxy, address, timeout));
+                            channel.pipeline().addLast(Tunnels.through(proxy, address, broker.connectTimeout().toMillis()));
                         }
                         pipeline = new Pipeline(channel, target, addressIndex, step);
                     }
@@ -293,6 +293,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
         private final OutboundHandler outbound;
         private final InboundHandler inbound;
         private final KeepAliveHandler keepAlive;
+        private final TlsClient.@Nullable Handler tls;
         private volatile @Nullable PublishWindow window;
 
         /** The filters whose SUBACK is outstanding, oldest first. */
@@ -314,8 +315,9 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
             keepAlive = new KeepAliveHandler(outbound, inbound::appliesBackpressure, this::failed);
 
             ChannelPipeline handlers = channel.pipeline().addFirst(keepAlive);
-            if (target.tls() != null) {
-                handlers.addLast(ClientTls.handler(target.tls(), broker));
+            tls = target.tls() == null ? null : target.tls().handler(broker, settings.clientId());
+            if (tls != null) {
+                handlers.addLast(tls);
             }
             if (broker.access().isWebSocket()) {
                 Tunnels.addWebSocket(handlers, broker, version, settings.maxPacketSize());
@@ -337,6 +339,9 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
         @Override
         public void accepted(MqttConnAckMessage message) {
             Connack connack = Packets.connack(message, version);
+            if (tls != null) {
+                tls.keepSession();
+            }
             if (step == VersionNegotiation.PROBE_V4) {
                 probeCreatedSession = !connack.sessionPresent();
                 connect.disconnect();

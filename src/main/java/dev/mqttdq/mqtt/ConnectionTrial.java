@@ -172,7 +172,7 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
         SslSettings ssl = broker.ssl();
         try {
             SSLContext context =
-                    Objects.requireNonNull(Objects.requireNonNull(target).tls());
+                    ClientTls.context(broker.ssl(), broker.certificates());
             return handshake(context, ssl.verify() == Verify.VERIFY_PEER);
         } catch (IOException refused) {
             throw new IOException(Causes.deepest(refused) + presented(ssl));

@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.mqtt.transport.Causes;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.InboundPublish.Defect;
@@ -62,7 +63,9 @@ final class MqttFrameDecoder extends ByteToMessageDecoder {
         int length = length(in, end);
         if (passed == 0 && in.isReadable() && type(in, begin) != MqttMessageType.CONNACK.value()) {
             throw new CorruptedFrameException(
-                    "MQTT protocol error: expected CONNACK; check the port, transport and ssl.enable");
+                    in.toString(begin, Math.min(4, in.readableBytes()), StandardCharsets.US_ASCII).equals("HTTP")
+                            ? Causes.HTTP_RESPONSE
+                            : "MQTT protocol error: expected CONNACK; check the port, transport and ssl.enable");
         }
         if (v5 && passed == 0 && length == LEGACY_CONNACK_BYTES && in.readableBytes() >= length) {
             legacyConnack(in, out);

@@ -5,7 +5,8 @@ import dev.mqttdq.config.MemoryBudget;
 import dev.mqttdq.config.ProxyAddress;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.ServerAddress;
-import dev.mqttdq.mqtt.transport.ClientTls;
+import dev.mqttdq.mqtt.transport.TlsClient;
+import dev.mqttdq.mqtt.transport.TlsClients;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -18,7 +19,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
@@ -34,6 +34,7 @@ public final class Network implements AutoCloseable {
 
     private final HeapShare held = new HeapShare(MemoryBudget.OF_PROCESS.bufferBytes(), 16L << 20);
 
+    private final TlsClients tlsClients = new TlsClients();
     private final Map<BrokerSettings, CompletableFuture<Target>> underWay = new ConcurrentHashMap<>();
     /** By server and exact client ID, or by remote and index among its connections. */
     private final Map<List<Object>, SharedConnection> shared = new ConcurrentHashMap<>();
@@ -45,7 +46,7 @@ public final class Network implements AutoCloseable {
      * @param tls with the certificates as they are in their files now; null: without TLS
      * @param login as it is in its files now
      */
-    record Target(List<InetAddress> addresses, @Nullable SSLContext tls, Login login) {}
+    record Target(List<InetAddress> addresses, @Nullable TlsClient tls, Login login) {}
 
     public Network() {
         this(new NioPlatform());
@@ -202,7 +203,7 @@ public final class Network implements AutoCloseable {
         return answer.whenComplete((target, failure) -> underWay.remove(broker, answer));
     }
 
-    private static Target look(BrokerSettings broker) {
+    private Target look(BrokerSettings broker) {
         ProxyAddress proxy = broker.access().proxy();
         ServerAddress first = proxy == null ? broker.broker() : proxy.address();
         try {
@@ -211,7 +212,7 @@ public final class Network implements AutoCloseable {
             }
             return new Target(
                     List.of(InetAddress.getAllByName(first.host())),
-                    broker.ssl().enable() ? ClientTls.context(broker.ssl(), broker.certificates()) : null,
+                    broker.ssl().enable() ? tlsClients.of(broker) : null,
                     Login.of(broker));
         } catch (IOException e) {
             throw new CompletionException(e);

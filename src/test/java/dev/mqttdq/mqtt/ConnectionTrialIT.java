@@ -46,7 +46,7 @@ class ConnectionTrialIT {
             Step last = last(run(broker.tlsPort(), peer(authority), null));
 
             assertThat(last.step()).isEqualTo("tls");
-            assertThat(last.detail()).contains("NotAfter", "certificate for 127.0.0.1, valid from");
+            assertThat(last.detail()).contains("the certificate expired on", "certificate for 127.0.0.1, valid from");
             assertThat(last.advice()).isNotNull();
         }
     }

@@ -1,5 +1,8 @@
 package dev.mqttdq.mqtt;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Tag;
+import dev.mqttdq.testkit.EmulatedLink;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -88,7 +91,7 @@ class TlsIT {
     @Test
     void refusesExpiredSelfSignedAndForeignCertificates() {
         try (Mosquitto broker = serving(authority.issueExpired("127.0.0.1"))) {
-            assertRefuses("127.0.0.1", broker, peer((String) null), "NotAfter");
+            assertRefuses("127.0.0.1", broker, peer((String) null), "the certificate expired on");
         }
         try (Mosquitto broker = serving(authority.selfSigned("127.0.0.1"))) {
             assertRefuses("127.0.0.1", broker, peer((String) null), "unable to find valid certification path");
@@ -152,6 +155,58 @@ class TlsIT {
             bridge.awaitDrained();
 
             assertThat(bridge.counters().publish()).isOne();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void resumesTheSessionOfEachConnection(boolean clientCertificate) throws IOException {
+        CertificateAuthority clients = CertificateAuthority.create(directory, "clients");
+        try (Mosquitto broker = clientCertificate ? asking(clients) : serving(authority.issue("127.0.0.1"));
+                EmulatedLink link = new EmulatedLink(broker.tlsPort(), 100_000_000, Duration.ZERO, PATIENCE);
+                RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to("127.0.0.1", link.port())
+                        .ssl(clientCertificate ? peer(clients.issue("client")) : peer((String) null))
+                        .connections(2)
+                        .partitions(2)
+                        .build(directory))) {
+            awaitReconnects(bridge, 0);
+            long full = link.bytesReturned();
+            link.cut();
+            awaitReconnects(bridge, 1);
+
+            // Without the server's certificate, twice.
+            assertThat(link.bytesReturned() - full).isLessThan(full - 2 * 400);
+        }
+    }
+
+    private static void awaitReconnects(RemoteSide bridge, int count) {
+        await().atMost(PATIENCE)
+                .until(() -> bridge.connectors().stream().allMatch(each -> each.connected() && each.reconnects() == count));
+    }
+
+    @Test
+    void aRotatedAuthorityIsNotBypassedByAResumedSession() throws IOException {
+        Path trusted = copy(authority.certificate(), "ca.pem");
+        try (Mosquitto broker = serving(authority.issue("127.0.0.1"));
+                RemoteSide bridge = start("127.0.0.1", broker, trusting(trusted), ProtocolVersion.V5)) {
+            awaitReconnects(bridge, 0);
+            copy(CertificateAuthority.create(directory, "other").certificate(), "ca.pem");
+
+            bridge.awaitProblem("unable to find valid certification path");
+            assertThat(bridge.connector().connected()).isFalse();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aHandshakeMayTakeTheWholeConnectTimeout() throws IOException {
+        try (Mosquitto broker = serving(authority.issue("127.0.0.1"));
+                EmulatedLink link = new EmulatedLink(broker.tlsPort(), 1_000_000, Duration.ofSeconds(11), PATIENCE);
+                RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to("127.0.0.1", link.port())
+                        .ssl(peer((String) null))
+                        .build(directory))) {
+            awaitReconnects(bridge, 0);
+            assertThat(bridge.retried("connect_failed")).isZero();
         }
     }
 

@@ -72,6 +72,11 @@ public final class EmulatedLink implements AutoCloseable {
         return uplink.delivered.get();
     }
 
+    /** Bytes that have reached the client. */
+    public long bytesReturned() {
+        return downlink.delivered.get();
+    }
+
     private void forward(Socket from, Socket to, Wire wire) throws IOException {
         sockets.add(from);
         to.setTcpNoDelay(true);
@@ -90,8 +95,9 @@ public final class EmulatedLink implements AutoCloseable {
         run(to, () -> {
             for (Chunk chunk = chunks.take(); chunk.bytes.length > 0; chunk = chunks.take()) {
                 TimeUnit.NANOSECONDS.sleep(chunk.dueNanos - System.nanoTime());
-                to.getOutputStream().write(chunk.bytes);
+                // Counted first, so that whoever sees the effect also sees the bytes.
                 wire.delivered.addAndGet(chunk.bytes.length);
+                to.getOutputStream().write(chunk.bytes);
             }
             return true;
         });

@@ -1,11 +1,28 @@
 package dev.mqttdq.mqtt.transport;
 
+import org.jspecify.annotations.Nullable;
+import javax.net.ssl.SSLException;
+import java.time.ZoneOffset;
+import java.time.LocalDate;
+import java.security.cert.CertificateNotYetValidException;
+import java.security.cert.CertificateExpiredException;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.codec.http.websocketx.WebSocketClientHandshakeException;
+import io.netty.handler.codec.http.HttpResponse;
 import java.io.EOFException;
 import java.net.UnknownHostException;
 import org.springframework.core.NestedExceptionUtils;
 
 /** Puts a failure into words for an operator. */
 public final class Causes {
+
+    /** For an HTTP response in place of TLS or MQTT. */
+    public static final String HTTP_RESPONSE = "received an HTTP response: a captive portal may be intercepting the connection;"
+            + " log in to the network, or check the port and transport";
+
+    private static final String NOT_TLS =
+            "the response is not TLS; check the port and ssl.enable, and whether the network has a captive portal";
+    private static final String HTTP_IN_HEX = "485454502f";
 
     private Causes() {}
 
@@ -19,6 +36,39 @@ public final class Causes {
         if (cause instanceof EOFException) {
             return "the broker closed the connection";
         }
+        if (cause instanceof CertificateNotYetValidException) {
+            return outsideValidity("is not valid before", message, "check the system clock");
+        }
+        if (cause instanceof CertificateExpiredException) {
+            return outsideValidity("expired on", message, "renew the certificate, or correct the system clock");
+        }
+        if (cause instanceof NotSslRecordException) {
+            // Netty's message is a hex dump of the response.
+            return String.valueOf(message).contains(": " + HTTP_IN_HEX) ? HTTP_RESPONSE : NOT_TLS;
+        }
+        // The same from an SSLSocket, which does not reveal the response.
+        if (cause instanceof SSLException && "Unsupported or unrecognized SSL message".equals(message)) {
+            return NOT_TLS;
+        }
+        if (cause instanceof WebSocketClientHandshakeException refusal && isPortal(refusal.response())) {
+            return message + "; a captive portal may be intercepting the connection, or the WebSocket path is wrong";
+        }
         return message == null || message.isBlank() ? cause.getClass().getSimpleName() : message;
+    }
+
+    /** A login page, a redirect to one, or 511 Network Authentication Required. */
+    private static boolean isPortal(@Nullable HttpResponse response) {
+        int code = response == null ? 0 : response.status().code();
+        return code == 200 || code / 100 == 3 || code == 511;
+    }
+
+    /** Names only the day, so that the text stays the same from one attempt to the next. */
+    private static String outsideValidity(String relation, @Nullable String message, String advice) {
+        return "the certificate %s %s, and the system date is %s (UTC); %s"
+                .formatted(
+                        relation,
+                        String.valueOf(message).replaceFirst("^Not(Before|After): ", ""),
+                        LocalDate.now(ZoneOffset.UTC),
+                        advice);
     }
 }

@@ -4,7 +4,6 @@ import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.SslSettings;
 import dev.mqttdq.config.SslSettings.Verify;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.util.FingerprintTrustManagerFactory;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
@@ -17,7 +16,6 @@ import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
@@ -45,18 +43,13 @@ public final class ClientTls {
             context.init(keys, trust(ssl, certificates, managers), null);
             return context;
         } catch (IOException | GeneralSecurityException | IllegalStateException | IllegalArgumentException e) {
-            // Without the cause: it is at the bottom of a failure that operators are told what is wrong.
-            throw new IOException("cannot use the configured certificate files: " + Causes.deepest(e));
+            throw unusable(e);
         }
     }
 
-    /** Secures one connection. */
-    public static SslHandler handler(SSLContext context, BrokerSettings broker) {
-        SSLEngine engine =
-                context.createSSLEngine(broker.broker().host(), broker.broker().port());
-        engine.setUseClientMode(true);
-        engine.setSSLParameters(parameters(engine.getSSLParameters(), broker));
-        return new SslHandler(engine);
+    static IOException unusable(Exception failure) {
+        // Without the cause: it is at the bottom of a failure that operators are told what is wrong.
+        return new IOException("cannot use the configured certificate files: " + Causes.deepest(failure));
     }
 
     /** What is said to the server, and checked of it. */

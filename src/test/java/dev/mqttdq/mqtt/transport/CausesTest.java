@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt.transport;
 
+import java.security.cert.CertificateNotYetValidException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -30,5 +31,12 @@ class CausesTest {
         assertThat(Causes.deepest(new IOException(" "))).isEqualTo("IOException");
         assertThat(Causes.deepest(new IOException("outer", new InterruptedException())))
                 .isEqualTo("InterruptedException");
+    }
+
+    @Test
+    void nameAWrongClock() {
+        assertThat(Causes.deepest(new IOException(new CertificateNotYetValidException("NotBefore: Mon Jan 01 2035"))))
+                .startsWith("the certificate is not valid before Mon Jan 01 2035, and the system date is 2")
+                .endsWith("check the system clock");
     }
 }
