@@ -154,6 +154,7 @@ function Connectors({bridge}) {
           <li key=${connector.index} class=${`cell ${connector.status}`}>
             <header><b>${connector.index}</b><span class="state">${connector.status}</span></header>
             <p><strong>${count(connector.inflight)}</strong> in flight</p>
+            ${connector.server && html`<p class="muted server">${connector.server}</p>`}
             <p class="muted">${connector.reconnects > 0 && some(connector.reconnects, 'reconnect')}</p>
             <${Problem} text=${connector.problem} />
           </li>`)}

@@ -31,7 +31,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param link Failover, reconnects and bandwidth.
  * @param protocol MQTT version for subscribing: {@code v5}, {@code v4} (3.1.1, which loses the retain flag and properties), or
  *     {@code auto} to try 5 and fall back to 3.1.1.
- * @param keepalive MQTT keep-alive for subscribing, in seconds; 0 disables it.
+ * @param keepalive MQTT keep-alive for subscribing and for status messages, in seconds; 0 disables it.
  * @param clientidPrefix Client ID prefix for subscribing. At a remote it is followed by the remote's and the bridge's name, and
  *     must be unique per site. After a change, the old session is drained and ended. Empty selects the default.
  * @param sessionExpiry Seconds for which the broker keeps the session and its messages while this service is disconnected. 0 uses
@@ -177,6 +177,8 @@ public record BrokerSettings(
      *
      * @param fallbackServers Further {@code host:port} addresses for publishing, tried in turn after a failed connection attempt, with
      *     the same credentials and TLS settings. Subscriptions use only {@code server}, which holds their session.
+     * @param primaryRetry While a fallback server is in use, check {@code server} at this interval in seconds, and return to it when
+     *     it accepts a connection. Unset: stay on the fallback until its connection closes.
      * @param maxReconnectDelay Maximum reconnect back-off in seconds. Unset: 60, or 10 for subscriptions at the local broker.
      * @param maxBytesPerSecond Cap on the MQTT bytes per second that all bridges of this instance publish to this broker; 0 for no cap.
      * @param clientid Exact client ID, for brokers that bind it to a device. All bridges then publish and subscribe on one connection,
@@ -185,12 +187,13 @@ public record BrokerSettings(
      */
     public record LinkSettings(
             @Nullable List<ServerAddress> fallbackServers,
+            @Name("primary_retry_s") @Min(1) @Nullable Duration primaryRetry,
             @Name("max_reconnect_delay_s") @Min(1) @Nullable Duration maxReconnectDelay,
             @Quiet @DefaultValue("0") @Min(0) long maxBytesPerSecond,
             @Nullable String clientid,
             @Quiet @DefaultValue("true") boolean topicAliases) {
 
-        public static final LinkSettings DEFAULT = new LinkSettings(null, null, 0, null, true);
+        public static final LinkSettings DEFAULT = new LinkSettings(null, null, null, 0, null, true);
     }
 
     /** The server followed by its fallbacks. */

@@ -71,7 +71,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         PROVEN,
         /** Completes the exchanges of a resumed session, then reconnects with a new session. */
         RESUMING,
-        /** Waits for the messages in flight, then reconnects with new credentials. */
+        /** Waits for the messages in flight, then reconnects: with new credentials, or to another server. */
         ROTATING
     }
 
@@ -113,6 +113,7 @@ final class Connector implements SessionListener<PublishingConnection> {
     private Connack limits = Connack.UNLIMITED;
     private @Nullable Runnable afterRotation;
     private @Nullable String connectionProblem = ConnectorSnapshot.NOT_YET;
+    private @Nullable String server;
     private int turn;
     private long connections;
     private long downgradeLoggedFor;
@@ -145,7 +146,8 @@ final class Connector implements SessionListener<PublishingConnection> {
         pumpTask = new CoalescedTask(loop, this::pump);
         feeds = feeds(partitions);
         session = SupervisedSession.publishing(shared.connections(), loop, lane, this::sessionSettings, backOff, this)
-                .guardedBy(shared.runtime().lease());
+                .guardedBy(shared.runtime().lease())
+                .onPrimaryAvailable(this::returnToPrimary);
         lastProgress = now();
         lastAccepted = lastProgress;
 
@@ -231,14 +233,25 @@ final class Connector implements SessionListener<PublishingConnection> {
     void rotateCredentials(Runnable whenConnected) {
         afterRotation = whenConnected;
         if (state != State.STOPPED && state != State.ROTATING) {
-            state = State.ROTATING;
-            whenIdle(() -> {
-                if (state == State.ROTATING) {
-                    state = State.CONNECTING;
-                    session.reconnect();
-                }
-            });
+            reconnectWhenIdle(session::reconnect);
         }
+    }
+
+    private void returnToPrimary() {
+        if (isConnectedState()) {
+            reconnectWhenIdle(session::returnToPrimary);
+        }
+    }
+
+    /** With nothing in flight, the change of connection can neither duplicate nor reorder a message. */
+    private void reconnectWhenIdle(Runnable reconnect) {
+        state = State.ROTATING;
+        whenIdle(() -> {
+            if (state == State.ROTATING) {
+                state = State.CONNECTING;
+                reconnect.run();
+            }
+        });
     }
 
     void stop() {
@@ -288,6 +301,7 @@ final class Connector implements SessionListener<PublishingConnection> {
             return;
         }
         this.connection = connection;
+        server = session.server().toString();
         connectedAt = now();
         ackTimeout.restart();
         bytesCounted = 0;
@@ -634,7 +648,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         }
         ConnectorSnapshot.Status status =
                 connection == null ? ConnectorSnapshot.Status.DISCONNECTED : ConnectorSnapshot.Status.CONNECTED;
-        return new ConnectorSnapshot(index, status, backlog, window.size(), Math.max(0, connections - 1), problem());
+        return new ConnectorSnapshot(index, status, backlog, window.size(), Math.max(0, connections - 1), problem(), connection == null ? null : server);
     }
 
     private long now() {

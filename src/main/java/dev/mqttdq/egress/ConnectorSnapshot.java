@@ -15,6 +15,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param inflight Messages sent, not yet acknowledged
  * @param reconnects Reconnects to the remote
  * @param problem Why it is disconnected or cannot deliver; null if it works
+ * @param server The primary or fallback server in use; null while disconnected
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.ALWAYS)
@@ -24,7 +25,8 @@ public record ConnectorSnapshot(
         long backlog,
         long inflight,
         long reconnects,
-        @Nullable String problem) {
+        @Nullable String problem,
+        @Nullable String server) {
 
     /** The problem of one that has neither been connected yet nor failed to. */
     static final String NOT_YET = "not connected yet";
@@ -46,13 +48,14 @@ public record ConnectorSnapshot(
                 backlog + other.backlog,
                 inflight + other.inflight,
                 reconnects + other.reconnects,
-                problem == null ? other.problem : problem);
+                problem == null ? other.problem : problem,
+                server == null ? other.server : server);
     }
 
     /** The same where its partitions have handed out so many messages whose end is not yet recorded on disk. */
     public ConnectorSnapshot handedOut(long messages) {
         long unsent = Math.min(messages, backlog);
-        return new ConnectorSnapshot(index, status, unsent, messages - unsent, reconnects, problem);
+        return new ConnectorSnapshot(index, status, unsent, messages - unsent, reconnects, problem, server);
     }
 
     public enum Status implements Labelled {

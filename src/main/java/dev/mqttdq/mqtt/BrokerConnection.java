@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Profile;
 import dev.mqttdq.config.ProtocolVersion;
@@ -143,6 +144,11 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
                         fail(RemoteException.connectFailed(broker, attempt.cause()));
                     }
                 });
+    }
+
+    @Override
+    public ServerAddress server() {
+        return settings.server();
     }
 
     private Pipeline pipeline() {

@@ -171,8 +171,8 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
     private String secure() throws Exception {
         SslSettings ssl = broker.ssl();
         try {
-            SSLContext context =
-                    ClientTls.context(broker.ssl(), broker.certificates());
+            // A context of its own, because a resumed session would not show the server's current certificate.
+            SSLContext context = ClientTls.context(broker.ssl(), broker.certificates());
             return handshake(context, ssl.verify() == Verify.VERIFY_PEER);
         } catch (IOException refused) {
             throw new IOException(Causes.deepest(refused) + presented(ssl));

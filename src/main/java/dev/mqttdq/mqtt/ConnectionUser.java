@@ -1,5 +1,8 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.config.ServerAddress;
+import java.util.Objects;
+
 /** One user's handle on a {@link SharedConnection}. Like any {@link MqttConnection}, it is over when that connection closes. */
 abstract class ConnectionUser implements MqttConnection {
 
@@ -23,6 +26,11 @@ abstract class ConnectionUser implements MqttConnection {
 
     /** The user has left, and the connection may stay open for others. */
     abstract void left();
+
+    @Override
+    public ServerAddress server() {
+        return Objects.requireNonNullElse(shared.server(), settings.server());
+    }
 
     @Override
     public void connect() {

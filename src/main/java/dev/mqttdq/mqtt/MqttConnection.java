@@ -1,5 +1,7 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.config.ServerAddress;
+
 /**
  * One connection attempt and the connection that results from it; never reused. No method blocks. Any thread may call them,
  * calls from one thread take effect in order, and they do nothing after the connection has closed.
@@ -10,6 +12,9 @@ public interface MqttConnection {
 
     /** Starts connecting; the listener gets the outcome within the connect timeout. Call once. */
     void connect();
+
+    /** The primary or fallback server that this connection leads to. */
+    ServerAddress server();
 
     /** Sends DISCONNECT, then waits briefly for the broker to close the connection. */
     void disconnect();

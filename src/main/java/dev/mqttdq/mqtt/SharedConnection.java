@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.config.ServerAddress;
 import io.netty.channel.EventLoop;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -61,6 +62,13 @@ final class SharedConnection {
                 && current.settings.broker().equals(settings.broker());
     }
 
+    /** The server of the current connection or attempt; null if there is none. Thread-safe. */
+    @Nullable
+    ServerAddress server() {
+        Attempt current = attempt;
+        return current == null ? null : current.settings.server();
+    }
+
     /** The will is part of CONNECT, so a change takes a reconnect. */
     void setWill(@Nullable Will wanted) {
         will = wanted;
@@ -108,7 +116,7 @@ final class SharedConnection {
     void leaveAndReconnect(ConnectionUser user) {
         if (users.remove(user)) {
             user.left();
-            reconnect("with rotated credentials or certificates");
+            reconnect("with new credentials or certificates, or to the primary server");
         }
     }
 

@@ -52,6 +52,7 @@ public final class SupervisedSession {
 
     private final ConnectionLog changes;
     private final EventLoop loop;
+    private final Lane lane;
 
     private final Supplier<SessionSettings> settings;
 
@@ -67,12 +68,15 @@ public final class SupervisedSession {
     private int unprovenConnections;
     private int failedAttempts;
     private int rotation;
+    private Runnable primaryAvailable = this::returnToPrimary;
+    private @Nullable PrimaryProbe probe;
 
     private record Role<C extends MqttConnection>(
             BiFunction<SessionSettings, SessionListener<C>, C> factory, SessionListener<C> listener) {}
 
     private SupervisedSession(
-            ConnectionLog changes, EventLoop loop, Supplier<SessionSettings> settings, BackOff backOff, Role<?> role) {
+            ConnectionLog changes, EventLoop loop, Lane lane, Supplier<SessionSettings> settings, BackOff backOff, Role<?> role) {
+        this.lane = lane;
         this.changes = changes;
         this.loop = loop;
         this.settings = settings;
@@ -88,7 +92,7 @@ public final class SupervisedSession {
             Supplier<SessionSettings> settings,
             BackOff backOff,
             SessionListener<PublishingConnection> listener) {
-        return new SupervisedSession(changes, loop, settings, backOff, new Role<>(lane::publisher, listener));
+        return new SupervisedSession(changes, loop, lane, settings, backOff, new Role<>(lane::publisher, listener));
     }
 
     /**
@@ -108,14 +112,14 @@ public final class SupervisedSession {
             MessageListener messages) {
         Role<SubscribingConnection> role =
                 new Role<>((current, events) -> lane.subscriber(current, member, budget, events, messages), listener);
-        return new SupervisedSession(changes, loop, settings, backOff, role);
+        return new SupervisedSession(changes, loop, lane, settings, backOff, role);
     }
 
     /** Replaces the pending back-off delay; for a listener that knows why the connection closed. */
     public void reconnectAfter(Duration delay) {
         loop.assertOnLoop();
         if (state == State.WAITING) {
-            cancelTimer();
+            cancelTimers();
             Duration longest = settings.get().broker().link().maxReconnectDelay();
             timer = loop.schedule(longest != null && longest.compareTo(delay) < 0 ? longest : delay, this::connect);
         }
@@ -141,7 +145,7 @@ public final class SupervisedSession {
 
     private void stop(Consumer<MqttConnection> close) {
         loop.assertOnLoop();
-        cancelTimer();
+        cancelTimers();
         changes.stopped(this);
         Attempt<?> last = attempt;
         attempt = null;
@@ -161,11 +165,27 @@ public final class SupervisedSession {
 
     /** Begins a new connection at once, for login or certificates are new. */
     public void reconnect() {
+        reconnect("with rotated credentials or certificates");
+    }
+
+    /** Replaces the connection to a fallback server with one to the primary. */
+    public void returnToPrimary() {
+        rotation = 0;
+        reconnect("to the primary server");
+    }
+
+    /** Replaces the immediate {@link #returnToPrimary}, for a listener that first waits for its messages in flight. */
+    public SupervisedSession onPrimaryAvailable(Runnable task) {
+        primaryAvailable = task;
+        return this;
+    }
+
+    private void reconnect(String why) {
         if (state != State.STOPPED) {
             boolean wasConnected = state == State.CONNECTED;
             stop(MqttConnection::disconnectAll);
             if (wasConnected) {
-                role.listener().disconnected(RemoteException.ownReconnect("with rotated credentials or certificates"));
+                role.listener().disconnected(RemoteException.ownReconnect(why));
             }
             connect();
         }
@@ -215,9 +235,22 @@ public final class SupervisedSession {
         }
         state = State.CONNECTED;
         log.debug("{}: connected", which.settings.clientId());
-        changes.connected(this, which.settings.server());
+        ServerAddress server = which.connection.server();
+        changes.connected(this, server);
+        watchPrimary(which.settings, server);
         connectedSince = loop.nanoTime();
         which.listener.connected(which.connection, connack);
+    }
+
+    private void watchPrimary(SessionSettings inUse, ServerAddress server) {
+        // Another user may have opened a shared connection, at another server than this attempt's.
+        int position = Math.max(0, inUse.servers().indexOf(server));
+        rotation += position - Math.floorMod(rotation, inUse.servers().size());
+        Duration interval = inUse.broker().link().primaryRetry();
+        if (position > 0 && interval != null) {
+            probe = new PrimaryProbe(loop, lane, inUse, interval, primaryAvailable);
+            probe.start();
+        }
     }
 
     private void end(Attempt<?> which, RemoteException reason) {
@@ -231,7 +264,7 @@ public final class SupervisedSession {
 
             unprovenConnections = 0;
         }
-        cancelTimer();
+        cancelTimers();
         attempt = null;
         which.connection.abort();
         state = State.WAITING;
@@ -265,10 +298,14 @@ public final class SupervisedSession {
 
     /** The server of the current connection or attempt. */
     public ServerAddress server() {
-        return Objects.requireNonNull(attempt).settings.server();
+        return Objects.requireNonNull(attempt).connection.server();
     }
 
-    private void cancelTimer() {
+    private void cancelTimers() {
+        if (probe != null) {
+            probe.stop();
+            probe = null;
+        }
         if (timer != null) {
             timer.cancel(false);
             timer = null;

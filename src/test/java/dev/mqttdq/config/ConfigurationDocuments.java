@@ -51,7 +51,7 @@ final class ConfigurationDocuments {
     /** Settings that have a table of their own, by its marker. The table of their section lists the rest. */
     static final Map<String, List<String>> SUBTABLES = Map.of(
             "remotes/publishing",
-            List.of("connections", "fallback_servers", "max_bytes_per_second", "topic_aliases"),
+            List.of("connections", "fallback_servers", "primary_retry_s", "max_bytes_per_second", "topic_aliases"),
             "remotes/subscribing",
             List.of(
                     "proto_ver",

@@ -1,5 +1,8 @@
 package dev.mqttdq.egress;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import dev.mqttdq.testkit.TcpProxy;
 import static io.netty.handler.codec.mqtt.MqttMessageType.CONNECT;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREL;
@@ -170,6 +173,38 @@ class RemoteLinkIT {
             assertThat(unavailable.awaitReceived(PUBLISH, 1))
                     .extracting(Packet::text)
                     .containsExactly("primary");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void returnsToThePrimaryAfterTheMessagesInFlight(int connections) {
+        try (ScriptedPeer primary = ScriptedPeer.started().on(CONNECT, Reaction.reason(0x88));
+                TcpProxy fallback = TcpProxy.to(peer.port());
+                RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(primary.port())
+                        .maxInflight(5)
+                        .link(Map.of("fallback_servers", List.of(fallback.address()), "primary_retry_s", 1))
+                        .sharedConnections(connections)
+                        .build(directory))) {
+            await().until(() -> fallback.address().equals(bridge.connector().server()));
+            // A refused probe leaves the connection alone.
+            primary.awaitReceived(CONNECT, 3);
+            assertThat(fallback.connections()).isOne();
+
+            fallback.pause(TcpProxy.Direction.TO_CLIENT);
+            bridge.appendEach("t", 0, 20, Qos.AT_LEAST_ONCE);
+            peer.awaitReceived(PUBLISH, 5);
+            primary.on(CONNECT, Reaction.ANSWER);
+            primary.awaitReceived(MqttMessageType.DISCONNECT, 2);
+            assertThat(primary.received(PUBLISH)).isEmpty();
+            fallback.resume();
+            bridge.awaitDrained();
+
+            assertThat(bridge.connector().server()).isEqualTo(primary.address());
+            assertThat(peer.received(PUBLISH)).hasSize(5);
+            assertThat(primary.received(PUBLISH))
+                    .extracting(packet -> Integer.valueOf(packet.text().strip()))
+                    .containsExactlyElementsOf(IntStream.range(5, 20).boxed().toList());
         }
     }
 }

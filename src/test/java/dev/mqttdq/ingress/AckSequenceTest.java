@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress;
 
+import dev.mqttdq.config.ServerAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.message.Qos;
@@ -102,6 +103,11 @@ class AckSequenceTest {
     private static final class Recording implements SubscribingConnection {
 
         private final List<String> acknowledged = Collections.synchronizedList(new ArrayList<>());
+
+        @Override
+        public ServerAddress server() {
+            throw new UnsupportedOperationException();
+        }
 
         @Override
         public void acknowledge(int packetId, Qos qos) {

@@ -47,6 +47,7 @@ class SimulatedSettingsTest {
             "queue.max_total_bytes",
             "queue.dead_letter_bytes",
             "fallback_servers",
+            "primary_retry_s",
             "max_packet_size");
 
     /** The scenario derives these from its other choices. */

@@ -37,6 +37,7 @@ public final class BridgeSettingsBuilder {
     private String clientidPrefix = "connector-";
     private Duration keepalive = Duration.ofSeconds(60);
     private int connections = 1;
+    private int sharedConnections;
     private int partitions = 1;
     private String remoteTopic = TopicTemplate.PLACEHOLDER;
     private QosRule remoteQos = QosRule.KEEP;
@@ -118,6 +119,12 @@ public final class BridgeSettingsBuilder {
 
     public BridgeSettingsBuilder connections(int connections) {
         this.connections = connections;
+        return this;
+    }
+
+    /** The remote's {@code connections}. */
+    public BridgeSettingsBuilder sharedConnections(int count) {
+        sharedConnections = count;
         return this;
     }
 
@@ -226,6 +233,7 @@ public final class BridgeSettingsBuilder {
                 "connectTimeout",
                 connectTimeout));
         given.put("link", link);
+        given.put("connections", sharedConnections);
         if (profile != null) {
             given.put("profile", profile);
         }

@@ -1,0 +1,82 @@
+package dev.mqttdq.mqtt;
+
+import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.mqtt.Network.Lane;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks at intervals whether the primary server accepts connections again, while a fallback is in use. The working connection is
+ * not touched: the probe has its own client ID, because the servers may be nodes of one cluster. Belongs to the session's loop.
+ */
+final class PrimaryProbe implements SessionListener<BrokerConnection> {
+
+    private final EventLoop loop;
+    private final Lane lane;
+    private final SessionSettings settings;
+    private final Duration interval;
+    private final Runnable available;
+    private @Nullable Future<?> timer;
+    private @Nullable BrokerConnection connection;
+    private int attempts;
+
+    /** @param available runs after each successful check, until {@link #stop} */
+    PrimaryProbe(EventLoop loop, Lane lane, SessionSettings inUse, Duration interval, Runnable available) {
+        this.loop = loop;
+        this.lane = lane;
+        this.interval = interval;
+        this.available = available;
+        // MQTT 3.1 allows 23 bytes.
+        String clientId = inUse.version() == ProtocolVersion.V3
+                ? "probe-" + ClientIdHash.of(inUse.clientId())
+                : inUse.clientId() + "-probe";
+        settings = SessionSettings.ofPublisher(inUse.broker(), inUse.version(), clientId, inUse.keepalive())
+                .with(inUse.options().withMarker(null));
+    }
+
+    void start() {
+        timer = loop.schedule(interval, () -> {
+            // Each full round of the rotation starts with the primary's next address.
+            int rotation = attempts++ * settings.servers().size();
+            connection = lane.dedicated(
+                    settings.with(settings.options().withRotation(rotation)),
+                    ReceiveBudget.unlimited(),
+                    this,
+                    MessageListener.NONE);
+            connection.connect();
+        });
+    }
+
+    void stop() {
+        if (timer != null) {
+            timer.cancel(false);
+        }
+        if (connection != null) {
+            connection.disconnect();
+            connection = null;
+        }
+    }
+
+    @Override
+    public void connected(BrokerConnection accepted, Connack connack) {
+        loop.execute(() -> finish(true));
+    }
+
+    @Override
+    public void disconnected(RemoteException reason) {
+        loop.execute(() -> finish(false));
+    }
+
+    private void finish(boolean accepted) {
+        if (connection == null) {
+            return;
+        }
+        stop();
+        start();
+        if (accepted) {
+            available.run();
+        }
+    }
+}
