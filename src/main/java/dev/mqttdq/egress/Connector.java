@@ -648,7 +648,14 @@ final class Connector implements SessionListener<PublishingConnection> {
         }
         ConnectorSnapshot.Status status =
                 connection == null ? ConnectorSnapshot.Status.DISCONNECTED : ConnectorSnapshot.Status.CONNECTED;
-        return new ConnectorSnapshot(index, status, backlog, window.size(), Math.max(0, connections - 1), problem(), connection == null ? null : server);
+        return new ConnectorSnapshot(
+                index,
+                status,
+                backlog,
+                window.size(),
+                Math.max(0, connections - 1),
+                problem(),
+                connection == null ? null : server);
     }
 
     private long now() {

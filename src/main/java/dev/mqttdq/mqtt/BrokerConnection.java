@@ -1,10 +1,10 @@
 package dev.mqttdq.mqtt;
 
-import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Profile;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.ProxyAddress;
+import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Network.Target;
 import dev.mqttdq.mqtt.transport.TlsClient;
@@ -125,7 +125,11 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
                     @Override
                     protected void initChannel(Channel channel) {
                         if (proxy != null) {
-                            channel.pipeline().addLast(Tunnels.through(proxy, address, broker.connectTimeout().toMillis()));
+                            channel.pipeline()
+                                    .addLast(Tunnels.through(
+                                            proxy,
+                                            address,
+                                            broker.connectTimeout().toMillis()));
                         }
                         pipeline = new Pipeline(channel, target, addressIndex, step);
                     }

@@ -1,9 +1,9 @@
 package dev.mqttdq.mqtt;
 
-import dev.mqttdq.mqtt.transport.Causes;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.InboundPublish.Defect;
+import dev.mqttdq.mqtt.transport.Causes;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -63,7 +63,8 @@ final class MqttFrameDecoder extends ByteToMessageDecoder {
         int length = length(in, end);
         if (passed == 0 && in.isReadable() && type(in, begin) != MqttMessageType.CONNACK.value()) {
             throw new CorruptedFrameException(
-                    in.toString(begin, Math.min(4, in.readableBytes()), StandardCharsets.US_ASCII).equals("HTTP")
+                    in.toString(begin, Math.min(4, in.readableBytes()), StandardCharsets.US_ASCII)
+                                    .equals("HTTP")
                             ? Causes.HTTP_RESPONSE
                             : "MQTT protocol error: expected CONNACK; check the port, transport and ssl.enable");
         }

@@ -75,7 +75,12 @@ public final class SupervisedSession {
             BiFunction<SessionSettings, SessionListener<C>, C> factory, SessionListener<C> listener) {}
 
     private SupervisedSession(
-            ConnectionLog changes, EventLoop loop, Lane lane, Supplier<SessionSettings> settings, BackOff backOff, Role<?> role) {
+            ConnectionLog changes,
+            EventLoop loop,
+            Lane lane,
+            Supplier<SessionSettings> settings,
+            BackOff backOff,
+            Role<?> role) {
         this.lane = lane;
         this.changes = changes;
         this.loop = loop;

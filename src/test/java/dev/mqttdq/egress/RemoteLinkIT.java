@@ -1,8 +1,5 @@
 package dev.mqttdq.egress;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import io.netty.handler.codec.mqtt.MqttMessageType;
-import dev.mqttdq.testkit.TcpProxy;
 import static io.netty.handler.codec.mqtt.MqttMessageType.CONNECT;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREL;
@@ -23,6 +20,8 @@ import dev.mqttdq.testkit.Reaction;
 import dev.mqttdq.testkit.RemoteSide;
 import dev.mqttdq.testkit.ScriptedPeer;
 import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.TcpProxy;
+import io.netty.handler.codec.mqtt.MqttMessageType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,6 +36,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Flow control, topic aliases and failover on real connections. */
 @Execution(ExecutionMode.CONCURRENT)

@@ -1,8 +1,8 @@
 package dev.mqttdq.ingress;
 
-import dev.mqttdq.config.ServerAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.Suback;

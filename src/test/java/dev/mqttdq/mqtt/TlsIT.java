@@ -1,8 +1,5 @@
 package dev.mqttdq.mqtt;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.api.Tag;
-import dev.mqttdq.testkit.EmulatedLink;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -15,6 +12,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.CertificateAuthority.KeyFormat;
+import dev.mqttdq.testkit.EmulatedLink;
 import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.RemoteSide;
@@ -27,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -34,6 +33,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who is let in, and who lets us in, against mosquitto's TLS listener. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -181,7 +181,8 @@ class TlsIT {
 
     private static void awaitReconnects(RemoteSide bridge, int count) {
         await().atMost(PATIENCE)
-                .until(() -> bridge.connectors().stream().allMatch(each -> each.connected() && each.reconnects() == count));
+                .until(() ->
+                        bridge.connectors().stream().allMatch(each -> each.connected() && each.reconnects() == count));
     }
 
     @Test

@@ -29,7 +29,9 @@ class TopicAliasesTest {
 
     @Test
     void equallyFrequentTopicsKeepTheirAliases() {
-        assertThat(IntStream.range(0, 25_000).filter(i -> omitsTopic("readings/" + i % 25)).count())
+        assertThat(IntStream.range(0, 25_000)
+                        .filter(i -> omitsTopic("readings/" + i % 25))
+                        .count())
                 .isGreaterThan(9_900);
     }
 

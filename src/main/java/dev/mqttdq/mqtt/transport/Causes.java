@@ -1,24 +1,25 @@
 package dev.mqttdq.mqtt.transport;
 
-import org.jspecify.annotations.Nullable;
-import javax.net.ssl.SSLException;
-import java.time.ZoneOffset;
-import java.time.LocalDate;
-import java.security.cert.CertificateNotYetValidException;
-import java.security.cert.CertificateExpiredException;
-import io.netty.handler.ssl.NotSslRecordException;
-import io.netty.handler.codec.http.websocketx.WebSocketClientHandshakeException;
 import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.websocketx.WebSocketClientHandshakeException;
+import io.netty.handler.ssl.NotSslRecordException;
 import java.io.EOFException;
 import java.net.UnknownHostException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /** Puts a failure into words for an operator. */
 public final class Causes {
 
     /** For an HTTP response in place of TLS or MQTT. */
-    public static final String HTTP_RESPONSE = "received an HTTP response: a captive portal may be intercepting the connection;"
-            + " log in to the network, or check the port and transport";
+    public static final String HTTP_RESPONSE =
+            "received an HTTP response: a captive portal may be intercepting the connection;"
+                    + " log in to the network, or check the port and transport";
 
     private static final String NOT_TLS =
             "the response is not TLS; check the port and ssl.enable, and whether the network has a captive portal";

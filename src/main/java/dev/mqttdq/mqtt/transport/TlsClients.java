@@ -24,7 +24,8 @@ public final class TlsClients {
 
     private final Map<Key, Entry> clients = new ConcurrentHashMap<>();
 
-    private record Key(String broker, SslSettings ssl, @Nullable List<String> certificates) {}
+    private record Key(
+            String broker, SslSettings ssl, @Nullable List<String> certificates) {}
 
     private record Entry(List<Object> contents, TlsClient client) {}
 

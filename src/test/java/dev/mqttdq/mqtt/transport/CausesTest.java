@@ -1,12 +1,12 @@
 package dev.mqttdq.mqtt.transport;
 
-import java.security.cert.CertificateNotYetValidException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateNotYetValidException;
 import org.junit.jupiter.api.Test;
 
 class CausesTest {
