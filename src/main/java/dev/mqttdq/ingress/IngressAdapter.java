@@ -6,7 +6,6 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.InboundPublish;
 import dev.mqttdq.mqtt.MessageListener;
@@ -119,9 +118,7 @@ public final class IngressAdapter extends MessageProducerSupport {
         lastLoop = loop.nanoTime() - LOOP_SHOWN.toNanos();
         copies = new Copies(subscription);
         dropWatch = new BrokerDropWatch(subscription, monitor, notes.dropBaselines());
-        earlierFilters = new TopicFilters(notes.earlierFilters(subscription).stream()
-                .map(filter -> new TopicFilter(filter.replaceFirst("^\\$share/[^/]+/", "")))
-                .toList());
+        earlierFilters = LocalSubscription.withoutShareGroup(notes.earlierFilters(subscription));
         sessions = new SessionHandover(
                 subscription,
                 notes,

@@ -3,6 +3,7 @@ package dev.mqttdq.ingress;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.SessionSettings;
@@ -152,6 +153,13 @@ public record LocalSubscription(
     /** A filter on the wire. */
     String onWire(TopicFilter one) {
         return shareGroup == null ? one.value() : "$share/" + shareGroup + "/" + one.value();
+    }
+
+    /** Reverses {@link #onWire}, for any share group. */
+    static TopicFilters withoutShareGroup(List<String> onWire) {
+        return new TopicFilters(onWire.stream()
+                .map(filter -> new TopicFilter(filter.replaceFirst("^\\$share/[^/]+/", "")))
+                .toList());
     }
 
     /** All that is subscribed to, as on the wire. */

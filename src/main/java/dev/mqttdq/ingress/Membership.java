@@ -23,8 +23,7 @@ final class Membership implements SessionMember {
         this.server = server;
         this.notes = notes;
         this.wanted = wanted;
-        stored = new TopicFilters(
-                notes.filters(key).stream().map(TopicFilter::new).toList());
+        stored = LocalSubscription.withoutShareGroup(notes.filters(key));
     }
 
     void setLeaving(boolean leaving) {
