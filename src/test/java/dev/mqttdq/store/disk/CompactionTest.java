@@ -152,14 +152,17 @@ class CompactionTest {
     }
 
     @Test
-    void aBridgeIsLeftAlone() throws IOException {
-        PartitionSettings bridge = new PartitionSettings(MEGABYTE, Long.MAX_VALUE, false);
-        try (QueueFixture queue = QueueFixture.open(directory, bridge)) {
+    void aBridgeIsCompactedOnlyWhenFewMessagesPinSeveralSegments() throws IOException {
+        PartitionSettings largeSegments = new PartitionSettings(16 * MEGABYTE, Long.MAX_VALUE, false);
+        try (QueueFixture queue = QueueFixture.open(directory, largeSegments)) {
             fillAndSettle(queue, new ArrayList<>(), 100);
 
             queue.settledSnapshot();
             assertThat(files("-")).isEmpty();
             assertThat(queue.queue.snapshot().bytesOnDisk()).isGreaterThan(7 * MEGABYTE);
+
+            queue.queue.reconfigure(new PartitionSettings(MEGABYTE, Long.MAX_VALUE, false));
+            awaitSmall(queue, 3 * MEGABYTE);
         }
     }
 
