@@ -88,12 +88,16 @@ final class Ledger {
         message.guaranteed = message.stored;
     }
 
+    /** An append that a crash interrupts may still be recovered, and then replaces older values. */
+    void appending(Message message) {
+        lastStored.merge(message.topic, message.id, Math::max);
+    }
+
     void stored(String bridge, Message message) {
         trace.add(bridge + " stored " + message);
         require(bridge.equals(message.bridge), "bridge %s stored %s of another bridge", bridge, message);
         message.stored = true;
         message.guaranteed = true;
-        lastStored.merge(message.topic, message.id, Math::max);
     }
 
     void deadLettered(Message message) {

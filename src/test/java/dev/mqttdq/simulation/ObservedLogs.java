@@ -54,6 +54,14 @@ final class ObservedLogs implements LogStore {
         } else if (method.getName().equals("close")) {
             open.remove(log);
         }
+        List<Message> appended = method.getName().equals("append")
+                ? ((List<?>) arguments[0])
+                        .stream()
+                                .map(append ->
+                                        ledger.of(((Append) append).message().payload()))
+                                .toList()
+                : List.of();
+        appended.forEach(ledger::appending);
         Object result;
         try {
             result = method.invoke(log, arguments);
@@ -61,9 +69,8 @@ final class ObservedLogs implements LogStore {
             throw e.getCause();
         }
         // The disk engine appends synchronously.
-        if (method.getName().equals("append") && alive.getAsBoolean()) {
-            for (Object append : (List<?>) arguments[0]) {
-                Message message = ledger.of(((Append) append).message().payload());
+        if (alive.getAsBoolean()) {
+            for (Message message : appended) {
                 if (deadLetters) {
                     ledger.deadLettered(message);
                 } else {

@@ -38,6 +38,7 @@ final class Simulation {
         DISK_FAILURE,
         DISK_HANG,
         KILL,
+        KILL_IN_WRITE,
         POWER_FAILURE,
         POWER_FAILURE_IN_WRITE,
         RELOAD,
@@ -268,8 +269,14 @@ final class Simulation {
                 service.platform.hangStorageUntil(storageHangsUntil);
             }
             case KILL -> kill();
+            case KILL_IN_WRITE ->
+                disk.beforeSync(1 + random.nextInt(20), () -> {
+                    kill();
+                    // Recovery must not build on what the killed process left unsynced.
+                    scheduler.after(Duration.ofMillis(10_000 + random.nextInt(10_000)), this::failPower);
+                });
             case POWER_FAILURE -> failPower();
-            case POWER_FAILURE_IN_WRITE -> disk.failPowerAtSync(1 + random.nextInt(20), this::failPower);
+            case POWER_FAILURE_IN_WRITE -> disk.beforeSync(1 + random.nextInt(20), this::failPower);
             case RELOAD -> actions.add(() -> reload(bridge));
             case PAUSE -> during(duration, () -> pause(bridge, true), () -> pause(bridge, false));
         }
@@ -286,8 +293,9 @@ final class Simulation {
 
     private void kill() {
         if (service.platform.isAlive()) {
+            trace.fault("the process is killed");
             service.platform.close();
-            disk.flushAll();
+            disk.endProcess();
             List.of(toLocal, toRemote).forEach(Link::cut);
         }
     }
@@ -321,7 +329,7 @@ final class Simulation {
     private void heal() {
         trace.fault("no further faults begin");
         healed = true;
-        disk.failPowerAtSync(0, () -> {});
+        disk.beforeSync(0, () -> {});
     }
 
     private void checkStatus() {

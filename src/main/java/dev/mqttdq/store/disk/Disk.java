@@ -29,6 +29,13 @@ interface Disk {
         return FileChannel.open(file, StandardOpenOption.WRITE);
     }
 
+    /** Makes the content of a file that an earlier process wrote survive a power failure. */
+    default void force(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.force(true);
+        }
+    }
+
     /** Makes the directory's new, renamed and deleted entries survive a power failure. */
     default void sync(Path directory) throws IOException {
         WholeFile.sync(directory);

@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
@@ -175,6 +176,27 @@ final class PartitionDirectory {
             medium.sync(directory);
         } catch (IOException e) {
             throw DiskErrors.of("cannot sync", directory, e);
+        }
+    }
+
+    /**
+     * Makes durable what a killed process may have left in the page cache only: the directory's entries, the journal and the last
+     * segment. Recovery trusts what it reads, and then deletes or overwrites the other copy.
+     */
+    void syncLeftovers() {
+        List<Path> files = new ArrayList<>(list(Journal.FILE::equals));
+        list(name -> SEGMENT.matcher(name).matches()).stream()
+                .max(Comparator.naturalOrder())
+                .ifPresent(files::add);
+        for (Path file : files) {
+            try {
+                medium.force(file);
+            } catch (IOException e) {
+                throw DiskErrors.of("cannot sync", file, e);
+            }
+        }
+        if (!files.isEmpty()) {
+            sync();
         }
     }
 

@@ -81,6 +81,7 @@ final class PartitionRecovery {
     Segments segments(long recordedEnd) {
         Segments segments = new Segments(directory, settled);
         asideBytes = directory.asideBytes();
+        directory.syncLeftovers();
         NavigableMap<Long, SegmentFile> files = directory.segments();
         Block open = findOpen(files);
         TreeSet<Long> starts = new TreeSet<>(files.keySet());

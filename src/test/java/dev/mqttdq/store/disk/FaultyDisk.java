@@ -63,6 +63,11 @@ final class FaultyDisk implements Disk {
     }
 
     @Override
+    public void force(Path file) throws IOException {
+        watcher.beforeForce(file);
+    }
+
+    @Override
     public void sync(Path directory) throws IOException {
         watcher.beforeDirectorySync(directory);
     }

@@ -37,17 +37,21 @@ public final class SimulatedDisk {
         }
     }
 
+    private record Survivor(Inode inode, byte[] content) {}
+
     private final Path root;
     private final Path links;
     private final Random random;
     private final FaultyDisk disk = new FaultyDisk();
     private final Map<Object, Inode> inodes = new HashMap<>();
     private final Map<Object, Map<String, Inode>> syncedEntries = new HashMap<>();
-    /** The content of each partition directory at the moment of a power failure; null while the power is on. */
-    private @Nullable Map<Path, Map<String, byte[]>> survivors;
+    /** The content of each partition directory when the process ended; null while it runs. */
+    private @Nullable Map<Path, Map<String, Survivor>> survivors;
+
+    private boolean powerFailed;
 
     private int syncsUntilFailure;
-    private Runnable onPowerFailure = () -> {};
+    private Runnable beforeLastSync = () -> {};
 
     /** @param scratch a directory outside the root, on the same file system */
     public SimulatedDisk(Path root, Path scratch, Random random) {
@@ -62,14 +66,14 @@ public final class SimulatedDisk {
 
             @Override
             public void beforeForce(Path file) throws IOException {
-                if (isPoweredAfterCountdown()) {
+                if (isAliveAfterCountdown()) {
                     inode(file).synced = Files.readAllBytes(file);
                 }
             }
 
             @Override
             public void beforeDirectorySync(Path directory) throws IOException {
-                if (isPoweredAfterCountdown()) {
+                if (isAliveAfterCountdown()) {
                     syncedEntries.put(key(directory), entries(directory));
                 }
             }
@@ -94,15 +98,15 @@ public final class SimulatedDisk {
         }
     }
 
-    /** Cuts the power just before the nth fsync from now, in the middle of whatever the store is doing. 0 cancels that. */
-    public void failPowerAtSync(int nth, Runnable action) {
+    /** Runs an action just before the nth fsync from now, to end the process in the middle of a write. 0 cancels that. */
+    public void beforeSync(int nth, Runnable action) {
         syncsUntilFailure = nth;
-        onPowerFailure = action;
+        beforeLastSync = action;
     }
 
-    private boolean isPoweredAfterCountdown() {
+    private boolean isAliveAfterCountdown() {
         if (survivors == null && syncsUntilFailure > 0 && --syncsUntilFailure == 0) {
-            onPowerFailure.run();
+            beforeLastSync.run();
         }
         return survivors == null;
     }
@@ -112,14 +116,15 @@ public final class SimulatedDisk {
         capture(true);
     }
 
-    /** The process has ended, and the operating system writes back everything that it had cached. */
-    public void flushAll() {
+    /** The process has ended. What it wrote stays in the page cache, where a later power failure can still lose it. */
+    public void endProcess() {
         capture(false);
     }
 
     private void capture(boolean lossy) {
         syncsUntilFailure = 0;
-        Map<Path, Map<String, byte[]>> image = new TreeMap<>();
+        powerFailed = lossy;
+        Map<Path, Map<String, Survivor>> image = new TreeMap<>();
         try (Stream<Path> all = Files.walk(root)) {
             for (Path directory : all.filter(Files::isDirectory).sorted().toList()) {
                 Map<String, Inode> entries = entries(directory);
@@ -129,10 +134,12 @@ public final class SimulatedDisk {
                 if (lossy && random.nextInt(4) > 0) {
                     entries = syncedEntries.getOrDefault(key(directory), Map.of());
                 }
-                Map<String, byte[]> files = new TreeMap<>();
+                Map<String, Survivor> files = new TreeMap<>();
                 for (Map.Entry<String, Inode> entry : entries.entrySet()) {
                     byte[] cached = Files.readAllBytes(entry.getValue().link);
-                    files.put(entry.getKey(), lossy ? survivor(entry.getValue().synced, cached) : cached);
+                    files.put(
+                            entry.getKey(),
+                            new Survivor(entry.getValue(), lossy ? survivor(entry.getValue().synced, cached) : cached));
                 }
                 image.put(directory, files);
             }
@@ -160,18 +167,28 @@ public final class SimulatedDisk {
 
     /** Replaces the files with the survivors. Close the logs of the dead process first. */
     public void reboot() {
-        Map<Path, Map<String, byte[]>> image = Objects.requireNonNull(survivors);
+        Map<Path, Map<String, Survivor>> image = Objects.requireNonNull(survivors);
         survivors = null;
         try {
-            for (Map.Entry<Path, Map<String, byte[]>> partition : image.entrySet()) {
+            for (Map.Entry<Path, Map<String, Survivor>> partition : image.entrySet()) {
                 Path directory = partition.getKey();
                 for (String name : entries(directory).keySet()) {
                     Files.delete(directory.resolve(name));
                 }
-                for (Map.Entry<String, byte[]> file : partition.getValue().entrySet()) {
-                    inode(Files.write(directory.resolve(file.getKey()), file.getValue())).synced = file.getValue();
+                Map<Inode, Inode> copies = new HashMap<>();
+                for (Map.Entry<String, Survivor> file : partition.getValue().entrySet()) {
+                    Survivor survivor = file.getValue();
+                    Inode copy = inode(Files.write(directory.resolve(file.getKey()), survivor.content));
+                    copy.synced = powerFailed ? survivor.content : survivor.inode.synced;
+                    copies.put(survivor.inode, copy);
                 }
-                syncedEntries.put(key(directory), entries(directory));
+                if (powerFailed) {
+                    syncedEntries.put(key(directory), entries(directory));
+                } else {
+                    syncedEntries
+                            .computeIfAbsent(key(directory), any -> new TreeMap<>())
+                            .replaceAll((name, inode) -> copies.getOrDefault(inode, inode));
+                }
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
