@@ -1,5 +1,6 @@
 package dev.mqttdq.cli.mosquitto;
 
+import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.cli.mosquitto.MosquittoConfig.Section;
 import dev.mqttdq.cli.mosquitto.TopicRule.Mapping;
 import dev.mqttdq.message.TopicFilter;
@@ -16,7 +17,13 @@ import java.util.stream.Collectors;
 /** Converts one {@code connection} into a remote and its bridges. Every option that it does not use gets a comment. Single use. */
 final class ConnectionConverter {
 
+    /** mosquitto tries every 5 s, but only opens a socket; a check here is a whole MQTT connection. */
+    private static final int PRIMARY_RETRY_SECONDS = 30;
+
+    private static final int MAX_INFLIGHT = 65_535;
+
     private final Section connection;
+    private final Section global;
     private final String name;
     private final String clientId;
     private final HoconSection remote;
@@ -24,14 +31,15 @@ final class ConnectionConverter {
     private final boolean bidirectional;
     private final Set<String> used = new HashSet<>(Set.of("topic", "local_username", "local_password"));
 
-    ConnectionConverter(Section connection, String name, String host) {
+    ConnectionConverter(Section connection, Section global, String name, String host) {
+        this.global = global;
         this.connection = connection;
         this.name = name;
         remote = new HoconSection("remotes", name);
         clientId = connection
                 .last("remote_clientid")
                 .map(Directive::value)
-                .orElse(host + "." + connection.header().value());
+                .orElse(host + "." + connection.header().words().get(0));
         for (TopicRule rule : connection.all("topic").flatMap(TopicRule::parse).toList()) {
             TopicFilter.problemOf(rule.filter())
                     .ifPresentOrElse(
@@ -68,6 +76,7 @@ final class ConnectionConverter {
                             (mapping.outgoing() ? "-out" : "-in") + (number == 1 ? "" : "-" + number), mapping, group));
                 });
         boolean exactId = convertClientId(counts.getOrDefault(false, 0));
+        UnstatedDifferences.of(connection, global, rules, exactId).forEach(remote::comment);
         if (!exactId && counts.getOrDefault(true, 0) > 1) {
             remote.put("connections", 1);
         }
@@ -85,7 +94,7 @@ final class ConnectionConverter {
                 .map(ConnectionConverter::version)
                 .orElse("v4");
         if (id.isEmpty()
-                || incomingBridges > 1
+                || incomingBridgesOverlap()
                 || version.equals("v3")
                 || use("address").orElseThrow().words().size() > 1) {
             return false;
@@ -103,6 +112,15 @@ final class ConnectionConverter {
         return true;
     }
 
+    /** One session cannot tell the messages of such bridges apart. */
+    private boolean incomingBridgesOverlap() {
+        List<TopicRule> incoming = rules.stream().filter(rule -> !rule.outgoing()).toList();
+        return incoming.stream()
+                .anyMatch(one -> incoming.stream()
+                        .anyMatch(other -> !one.mapping().equals(other.mapping())
+                                && new FilterLevels(one.filter()).overlaps(new FilterLevels(other.filter()))));
+    }
+
     private void convertAddress() {
         Directive directive =
                 use("address").orElseThrow(() -> connection.header().invalid("missing address"));
@@ -111,6 +129,17 @@ final class ConnectionConverter {
         remote.put("server", addresses.get(0));
         if (addresses.size() > 1) {
             remote.put("fallback_servers", addresses.subList(1, addresses.size()));
+            use("round_robin")
+                    .filter(Directive::isTrue)
+                    .ifPresentOrElse(
+                            option -> remote.comment(option.describe(
+                                    "a working connection is kept, but the first address is tried first when it closes")),
+                            () -> {
+                                remote.put("primary_retry_s", PRIMARY_RETRY_SECONDS);
+                                remote.comment(directive.describe(
+                                        "the first address is checked every " + PRIMARY_RETRY_SECONDS
+                                                + " s while another is in use, with a client ID that ends in -probe"));
+                            });
             if (rules.stream().anyMatch(rule -> !rule.outgoing())) {
                 remote.comment(directive.describe("WARNING: only the first address is used for incoming topics"));
             }
@@ -179,7 +208,7 @@ final class ConnectionConverter {
                             : use("bridge_protocol_version")
                                     .map(ConnectionConverter::version)
                                     .orElse("v4"));
-            bridge.put("max_inflight", "auto");
+            convertWindow(bridge);
             bridge.put("clientid_prefix", clientId + suffix + "-");
             use("keepalive_interval").ifPresent(option -> bridge.put("keepalive_s", option.number(0)));
             if (use("bridge_outgoing_retain").map(Directive::isTrue).orElse(true)) {
@@ -208,6 +237,18 @@ final class ConnectionConverter {
         bridge.put("pool_size", 1);
         bridge.put("buffer_pool_size", 1);
         return bridge;
+    }
+
+    /** An explicit limit is kept, because it often keeps a site below the remote's rate limit. */
+    private void convertWindow(HoconSection bridge) {
+        Optional<Directive> limit = global.last("max_inflight_messages");
+        int messages = limit.map(option -> option.number(0)).orElse(0);
+        bridge.put("max_inflight", messages == 0 ? "auto" : Math.min(messages, MAX_INFLIGHT));
+        if (limit.isEmpty()) {
+            bridge.comment("mosquitto keeps at most 20 messages in flight; max_inflight = auto fills the link.");
+        } else if (messages > 0) {
+            bridge.comment(limit.get().describe("applies to each bridge; max_inflight = auto would fill the link"));
+        }
     }
 
     private static void convertQos(HoconSection bridge, List<TopicRule> group) {
@@ -245,7 +286,7 @@ final class ConnectionConverter {
     private static String difference(String option) {
         return switch (option) {
             case "remote_clientid" ->
-                "WARNING: used as a prefix; an exact clientid needs one address, MQTT 3.1.1 or 5, and at most one incoming bridge";
+                "WARNING: used as a prefix; an exact clientid needs one address, MQTT 3.1.1 or 5, and incoming bridges whose filters do not overlap";
             case "cleansession", "local_cleansession" -> "outgoing messages are always queued on disk";
             case "local_clientid" -> "replaced by local.clientid_prefix and the bridge name";
             case "notifications", "notifications_local_only", "notification_topic" ->

@@ -36,7 +36,7 @@ public final class MosquittoImport {
             for (int number = 2; !names.add(name); number++) {
                 name = base + "-" + number;
             }
-            sections.addAll(new ConnectionConverter(connection, name, host).convert());
+            sections.addAll(new ConnectionConverter(connection, config.global(), name, host).convert());
         }
         return sections.stream().map(HoconSection::toString).collect(Collectors.joining("\n"));
     }
@@ -52,6 +52,10 @@ public final class MosquittoImport {
         } else if (!config.listeners().isEmpty()) {
             local.comment("WARNING: Unix sockets are not supported. Add 'listener 1883 127.0.0.1' to mosquitto.conf.");
         }
+        config.global()
+                .last("acl_file")
+                .ifPresent(option -> local.comment(option.describe(
+                        "WARNING: mosquitto's own bridge is exempt from these rules; allow the bridged topics for mqtt-dq")));
         boolean hasUser = copyCredential(config, "username", local);
         copyCredential(config, "password", local);
         boolean anonymous = listener.flatMap(one -> one.last("allow_anonymous"))
@@ -76,6 +80,13 @@ public final class MosquittoImport {
                 ? "localhost"
                 : words.get(1);
         local.put("server", new ServerAddress(host, listener.header().number(0)).written());
+        listener.last("mount_point")
+                .ifPresent(option -> local.comment(option.describe(
+                        "WARNING: mqtt-dq sees only the topics below it, without the prefix; use a listener without one")));
+        listener.last("max_qos")
+                .filter(option -> option.number(0) < 2)
+                .ifPresent(option ->
+                        local.comment(option.describe("WARNING: also limits the QoS of the bridged messages")));
         if (usesWebSocket(listener)) {
             local.put("transport", "ws");
         }

@@ -145,7 +145,7 @@ class MosquittoImportTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"topic a out 1", "topic a out 1;topic b in 1", "topic a both 1", "topic a/# out 1 x/;topic b out"
+            strings = {"topic a out 1", "topic a out 1;topic b in 1", "topic a both 1", "topic a/# in 1 x/;topic b/# in 1 y/", "topic a/# out 1 x/;topic b out"
             })
     void keepsAnExactClientId(String topics) throws IOException {
         assertThat(remote("remote_clientid pump-17;" + topics).link().clientid())
@@ -156,9 +156,52 @@ class MosquittoImportTest {
 
     @Test
     void warnsIfOneConnectionIsNotEnough() throws IOException {
-        String options = "remote_clientid pump-17;topic a/# in 1 x/;topic b/# in 1 y/";
+        String options = "remote_clientid pump-17;topic a/# in 1 x/;topic a/b in 1 y/";
 
         assertThat(remote(options).link().clientid()).isNull();
         assertThat(convert(BRIDGE + options)).contains("WARNING: used as a prefix");
+    }
+
+    @Test
+    void returnsToThePrimaryUnlessTheAddressesAreEqual() throws IOException {
+        assertThat(remote("address a b;topic a out").link().primaryRetry()).hasSeconds(30);
+        assertThat(remote("address a b;round_robin true;topic a out").link().primaryRetry()).isNull();
+        assertThat(remote("topic a out").link().primaryRetry()).isNull();
+    }
+
+    @Test
+    void keepsAnExplicitInflightLimit() throws IOException {
+        assertThat(load("max_inflight_messages 1;" + BRIDGE + "topic a out 1").bridges().values())
+                .extracting(bridge -> bridge.maxInflight())
+                .containsExactly(1);
+    }
+
+    @Test
+    void aCommentIsNoPartOfTheClientId() throws IOException {
+        assertThat(convert("connection hub # head office;address hub.example;topic a out"))
+                .contains("clientid_prefix = \"gw.hub-out-\"");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            topic a out                                 | queue.store_qos0 = false
+            topic a out                                 | at most 20 messages in flight
+            topic a out                                 | queues 1,000 messages by default
+            topic a out                                 | $SYS/broker/connection
+            topic a out                                 | The client IDs differ
+            topic a out 1 x/;topic b out 1 y/           | The order holds only within a bridge
+            topic a both 1;cleansession true            | cleansession true: mosquitto drops outgoing messages
+            topic a out;max_queued_messages 5           | max_queued_messages 5: the queue is limited
+            topic a out;acl_file acl                    | acl_file acl: WARNING
+            topic a out;listener 1900;mount_point site/ | mount_point site/: WARNING
+            topic a out;listener 1900;max_qos 0         | max_qos 0: WARNING
+            """)
+    void remarksOnDefaultsAndGlobalOptions(String lines, String remark) throws IOException {
+        assertThat(convert(BRIDGE + lines)).contains(remark);
+    }
+
+    @Test
+    void omitsTheQos0RemarkIfMosquittoQueuesThemToo() throws IOException {
+        assertThat(convert(BRIDGE + "topic a out;queue_qos0_messages true")).doesNotContain("store_qos0");
     }
 }
