@@ -19,7 +19,8 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * Measures link utilization, alarm latency and bytes per message while a backlog drains over an emulated link, for this service and
- * for mosquitto's bridge, each with default and tuned settings. Arguments are links as {@code KBIT:RTT_MS}.
+ * for mosquitto's bridge, each with default and tuned settings. Arguments are links as {@code KBIT:RTT_MS},
+ * or {@code metered} for only the {@link MeteredLinkBench}.
  */
 final class LinkBench {
 
@@ -45,6 +46,10 @@ final class LinkBench {
     }
 
     public static void main(String[] args) throws Exception {
+        if (List.of(args).equals(List.of("metered"))) {
+            MeteredLinkBench.print();
+            return;
+        }
         System.out.println(
                 "| Link | Bridge | Utilization | Alarm latency | Bytes per message |\n|---|---|---:|---:|---:|");
         for (String link : args.length > 0 ? List.of(args) : List.of("64:600", "10000:600", "50000:20")) {
@@ -53,6 +58,10 @@ final class LinkBench {
             System.out.println(bench.service(true));
             System.out.println(bench.mosquitto(false));
             System.out.println(bench.mosquitto(true));
+        }
+        if (args.length == 0) {
+            System.out.println();
+            MeteredLinkBench.print();
         }
     }
 
@@ -113,13 +122,16 @@ final class LinkBench {
                         "connection alarms",
                         "address 127.0.0.1:" + link.port(),
                         "topic alarm out 1")) {
-            Process help = new ProcessBuilder(Programs.require("mosquitto").toString(), "-h").start();
-            String version = new String(help.getInputStream().readAllBytes(), UTF_8)
-                    .lines()
-                    .findFirst()
-                    .orElseThrow();
-            return measure(version + (tuned ? ", window " + window : ", default"), local, remote, link, () -> {});
+            return measure(mosquittoVersion() + (tuned ? ", window " + window : ", default"), local, remote, link, () -> {});
         }
+    }
+
+    static String mosquittoVersion() throws IOException {
+        Process help = new ProcessBuilder(Programs.require("mosquitto").toString(), "-h").start();
+        return new String(help.getInputStream().readAllBytes(), UTF_8)
+                .lines()
+                .findFirst()
+                .orElseThrow();
     }
 
     private static void operate(ServiceProcess service, String action) {
