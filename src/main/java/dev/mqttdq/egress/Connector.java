@@ -71,7 +71,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         PROVEN,
         /** Completes the exchanges of a resumed session, then reconnects with a new session. */
         RESUMING,
-        /** Waits for the messages in flight, then reconnects: with new credentials, or to another server. */
+        /** Waits for the messages in flight, then reconnects: with new credentials, to another server, or as {@link ConnectionDemand} asks. */
         ROTATING
     }
 
@@ -103,12 +103,16 @@ final class Connector implements SessionListener<PublishingConnection> {
     private final FlowControl flow;
     private final SessionResumption resumption;
     private final BackOff backOff;
+    private final ConnectionDemand demand;
     private final CoalescedTask pumpTask;
 
     private BridgeSettings settings;
     private List<PartitionFeed> feeds;
     private State state = State.STOPPED;
     private boolean paused;
+    /** Between the shared connection and its own, which is neither an outage nor a reconnect. */
+    private boolean moving;
+
     private @Nullable PublishingConnection connection;
     private Connack limits = Connack.UNLIMITED;
     private @Nullable Runnable afterRotation;
@@ -129,7 +133,10 @@ final class Connector implements SessionListener<PublishingConnection> {
         this.shared = shared;
         this.index = index;
         this.settings = settings;
-        clientId = ClientIds.of(settings, shared.sending().node(), index);
+        boolean onDemand = ConnectionDemand.appliesTo(settings);
+        demand = new ConnectionDemand(onDemand);
+        // The shared connection has the first ID, so the first connector's own connection takes the one after the last.
+        clientId = ClientIds.of(settings, shared.sending().node(), onDemand && index == 0 ? settings.poolSize() : index);
         Lane lane = shared.runtime().network().lane();
         loop = lane.loopOfBridge(
                 settings.name(), "connector-" + index, shared.runtime().loop()::nanoTime);
@@ -155,14 +162,23 @@ final class Connector implements SessionListener<PublishingConnection> {
     }
 
     private SessionSettings sessionSettings() {
+        boolean sharing = demand.beginAttempt(needsOwnConnection());
+        String id = sharing ? ClientIds.of(settings, shared.sending().node(), 0) : clientId;
+        takeovers.setClientId(id);
         ConnectionOptions options = ConnectionOptions.DEFAULT
+                .with(ConnectionOptions.Feature.SHARE_CLIENT_ID, sharing)
                 .withMinBytesPerSecond(ackTimeout.minBytesPerSecond())
                 .with(
                         ConnectionOptions.Feature.TOPIC_ALIASES,
                         settings.remote().link().topicAliases());
         return resumption.apply(
-                SessionSettings.ofPublisher(settings.remote(), settings.protoVer(), clientId, settings.keepalive())
+                SessionSettings.ofPublisher(settings.remote(), settings.protoVer(), id, settings.keepalive())
                         .with(options));
+    }
+
+    /** A longer transfer allowance applies to a whole connection, and a poison message would disconnect the other connectors. */
+    private boolean needsOwnConnection() {
+        return ackTimeout.minBytesPerSecond() < ConnectionOptions.DEFAULT.minBytesPerSecond() || poison.isSearching();
     }
 
     private List<PartitionFeed> feeds(List<PartitionQueue> partitions) {
@@ -301,6 +317,7 @@ final class Connector implements SessionListener<PublishingConnection> {
             return;
         }
         this.connection = connection;
+        String previous = server;
         server = session.server().toString();
         connectedAt = now();
         ackTimeout.restart();
@@ -311,7 +328,9 @@ final class Connector implements SessionListener<PublishingConnection> {
         takeovers.connected(now());
         outcomes.clearRejection();
         connectionProblem = null;
-        connections++;
+        connections += moving && server.equals(previous) ? 0 : 1;
+        moving = false;
+        demand.connected();
         if (state == State.CONNECTING) {
             state = action == SessionResumption.Action.RESUME ? State.RESUMING : State.GATED;
             shared.sending().gate().remoteIsReachable();
@@ -329,10 +348,12 @@ final class Connector implements SessionListener<PublishingConnection> {
     @Override
     public void disconnected(RemoteException reason) {
         connectionProblem = reason.getMessage();
+        moving = false;
         boolean explained = window.size() > 0 && (state != State.PROVEN || poison.isSearching() || hasSuspects());
         takeovers.disconnected(reason, explained, now());
         if (connection == null) {
             outcomes.countRetries(Reason.CONNECT_FAILED, 1);
+            demand.connectFailed();
             if (!resumption.connectFailed(reason)) {
                 abandonSession(String.valueOf(reason.getMessage()));
             }
@@ -619,6 +640,12 @@ final class Connector implements SessionListener<PublishingConnection> {
                             + Printable.of(oldest.publish().topic()) + " within "
                             + settings.ackTimeout().toSeconds() + " s"));
         }
+        if (demand.sample(flowStats.bottleneck(), needsOwnConnection()) && isConnectedState()) {
+            reconnectWhenIdle(() -> {
+                moving = connection != null;
+                replaceConnection();
+            });
+        }
         // Waiting for an operator or for a rate limit that other connectors use up is not a stall.
         boolean heldBack = paused || (flowStats.bottleneck() == Bottleneck.RATE_LIMIT && problem() == null);
         if (oldest == null && (heldBack || feeds.stream().noneMatch(PartitionFeed::isBehind))) {
@@ -646,8 +673,9 @@ final class Connector implements SessionListener<PublishingConnection> {
         for (PartitionFeed feed : feeds) {
             backlog += feed.backlog();
         }
+        boolean connected = connection != null || moving;
         ConnectorSnapshot.Status status =
-                connection == null ? ConnectorSnapshot.Status.DISCONNECTED : ConnectorSnapshot.Status.CONNECTED;
+                connected ? ConnectorSnapshot.Status.CONNECTED : ConnectorSnapshot.Status.DISCONNECTED;
         return new ConnectorSnapshot(
                 index,
                 status,
@@ -655,7 +683,7 @@ final class Connector implements SessionListener<PublishingConnection> {
                 window.size(),
                 Math.max(0, connections - 1),
                 problem(),
-                connection == null ? null : server);
+                connected ? server : null);
     }
 
     private long now() {

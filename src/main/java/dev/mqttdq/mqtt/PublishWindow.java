@@ -75,6 +75,10 @@ final class PublishWindow {
         return inflight == 1 && sender.inflight == 1;
     }
 
+    boolean isEmpty() {
+        return inflight == 0;
+    }
+
     /** Whether messages wait for the rate limit. Thread-safe. */
     boolean isRateLimited() {
         return rateLimited;

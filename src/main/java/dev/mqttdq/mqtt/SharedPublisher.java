@@ -36,7 +36,16 @@ final class SharedPublisher extends ConnectionUser implements PublishingConnecti
     void disconnected(RemoteException reason) {
         BrokerConnection last = connection;
         connection = null;
-        listener.disconnected(last != null && last.window().isAlone(sender) ? reason : reason.ofOthers());
+        listener.disconnected(mayBeOfOthers(last) ? reason.ofOthers() : reason);
+    }
+
+    private boolean mayBeOfOthers(@Nullable BrokerConnection last) {
+        if (last != null && last.window().isAlone(sender)) {
+            return false;
+        }
+        // Users of the same client ID need the plain cause of an idle connection's end, to detect a takeover.
+        return !settings.options().has(ConnectionOptions.Feature.SHARE_CLIENT_ID)
+                || (last != null && !last.window().isEmpty());
     }
 
     @Override

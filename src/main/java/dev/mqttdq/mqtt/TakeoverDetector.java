@@ -20,7 +20,7 @@ public final class TakeoverDetector {
 
     private static final long MARGIN = Duration.ofMillis(1_200).toNanos();
 
-    private final String clientId;
+    private String clientId;
     private boolean connected;
     private long connectedAt;
     private long longestLifetime;
@@ -28,6 +28,11 @@ public final class TakeoverDetector {
     private boolean reportedByBroker;
 
     public TakeoverDetector(String clientId) {
+        this.clientId = clientId;
+    }
+
+    /** For a user that changes between connections with different client IDs. */
+    public void setClientId(String clientId) {
         this.clientId = clientId;
     }
 

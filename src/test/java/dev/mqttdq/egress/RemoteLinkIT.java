@@ -1,5 +1,6 @@
 package dev.mqttdq.egress;
 
+import dev.mqttdq.config.Defaults;
 import static io.netty.handler.codec.mqtt.MqttMessageType.CONNECT;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREL;
@@ -205,6 +206,34 @@ class RemoteLinkIT {
             assertThat(primary.received(PUBLISH))
                     .extracting(packet -> Integer.valueOf(packet.text().strip()))
                     .containsExactlyElementsOf(IntStream.range(5, 20).boxed().toList());
+        }
+    }
+
+    @Test
+    void v2OpensFurtherConnectionsOnlyForABacklog() throws IOException {
+        try (Mosquitto broker = Mosquitto.started();
+                Subscriber subscriber = Subscriber.to(broker, "#");
+                EmulatedLink link =
+                        new EmulatedLink(broker.port(), 10_000_000, Duration.ofMillis(200), Duration.ofSeconds(1));
+                TcpProxy counter = TcpProxy.to(link.port());
+                RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(counter.port())
+                        .defaults(Defaults.V2)
+                        .connections(4)
+                        .partitions(4)
+                        .maxInflight(2)
+                        .build(directory))) {
+            await().until(() -> bridge.connectors().stream().allMatch(ConnectorSnapshot::connected));
+            assertThat(counter.connections()).isOne();
+
+            bridge.appendEach("t", 0, 60, Qos.AT_LEAST_ONCE);
+            await().pollInterval(Duration.ofMillis(10)).until(() -> {
+                assertThat(bridge.connectors()).allMatch(each -> each.connected() && each.reconnects() == 0);
+                return bridge.counters().publish() == 60;
+            });
+
+            assertThat(counter.connections()).isEqualTo(2);
+            assertThat(subscriber.awaitDistinct(60).outOfOrder()).isEmpty();
+            assertThat(subscriber.log().duplicates()).isZero();
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.mqttdq.testkit;
 
+import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.AccessSettings;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BridgeSettings.QosRule;
@@ -38,6 +39,7 @@ public final class BridgeSettingsBuilder {
     private Duration keepalive = Duration.ofSeconds(60);
     private int connections = 1;
     private int sharedConnections;
+    private Defaults defaults = Defaults.V1;
     private int partitions = 1;
     private String remoteTopic = TopicTemplate.PLACEHOLDER;
     private QosRule remoteQos = QosRule.KEEP;
@@ -128,6 +130,12 @@ public final class BridgeSettingsBuilder {
         return this;
     }
 
+    /** Only for what a running bridge derives from it; the other settings keep this builder's values. */
+    public BridgeSettingsBuilder defaults(Defaults defaults) {
+        this.defaults = defaults;
+        return this;
+    }
+
     public BridgeSettingsBuilder partitions(int partitions) {
         this.partitions = partitions;
         return this;
@@ -195,6 +203,7 @@ public final class BridgeSettingsBuilder {
                 BridgeSettings.class,
                 Map.ofEntries(
                         Map.entry("name", name),
+                        Map.entry("defaults", defaults),
                         Map.entry("remote", remote()),
                         Map.entry("protoVer", version),
                         Map.entry("clientidPrefix", clientidPrefix),
