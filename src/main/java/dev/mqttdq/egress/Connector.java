@@ -136,7 +136,8 @@ final class Connector implements SessionListener<PublishingConnection> {
         boolean onDemand = ConnectionDemand.appliesTo(settings);
         demand = new ConnectionDemand(onDemand);
         // The shared connection has the first ID, so the first connector's own connection takes the one after the last.
-        clientId = ClientIds.of(settings, shared.sending().node(), onDemand && index == 0 ? settings.poolSize() : index);
+        clientId =
+                ClientIds.of(settings, shared.sending().node(), onDemand && index == 0 ? settings.poolSize() : index);
         Lane lane = shared.runtime().network().lane();
         loop = lane.loopOfBridge(
                 settings.name(), "connector-" + index, shared.runtime().loop()::nanoTime);

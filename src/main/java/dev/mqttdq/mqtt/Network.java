@@ -144,7 +144,8 @@ public final class Network implements AutoCloseable {
                 return new SharedPublisher(byClientId(broker, exact), device.with(options), thread, listener);
             }
             if (settings.options().has(ConnectionOptions.Feature.SHARE_CLIENT_ID)) {
-                return new SharedPublisher(shared(List.of(broker.key(), settings.clientId())), settings, thread, listener);
+                return new SharedPublisher(
+                        shared(List.of(broker.key(), settings.clientId())), settings, thread, listener);
             }
             // Without an exact client ID, status messages keep a connection of their own for their will.
             if (broker.connections() > 0 && settings.will() == null) {

@@ -122,7 +122,8 @@ final class LinkBench {
                         "connection alarms",
                         "address 127.0.0.1:" + link.port(),
                         "topic alarm out 1")) {
-            return measure(mosquittoVersion() + (tuned ? ", window " + window : ", default"), local, remote, link, () -> {});
+            return measure(
+                    mosquittoVersion() + (tuned ? ", window " + window : ", default"), local, remote, link, () -> {});
         }
     }
 

@@ -48,13 +48,12 @@ final class MeteredLinkBench {
         Path directory = Files.createTempDirectory("metered-bench");
         MeteredLinkBench bench = new MeteredLinkBench(directory);
         ExecutorService threads = Executors.newCachedThreadPool();
-        try (Mosquitto remote =
-                Mosquitto.builder().tls(bench.authority.issue("127.0.0.1", "localhost")).build()) {
-            remote.start();
-            List<Callable<String>> rows = List.of(
-                    () -> bench.service("v2", remote), () -> bench.service("v1", remote), () -> bench.mosquitto(remote));
-            System.out.println("| Bridge | First connect, bytes | Idle, bytes per keep-alive period | Reconnect, bytes |"
-                    + "\n|---|---:|---:|---:|");
+        try {
+            List<Callable<String>> rows =
+                    List.of(() -> bench.service("v2"), () -> bench.service("v1"), bench::mosquitto);
+            System.out.println(
+                    "| Bridge | First connect, bytes | Idle, bytes per keep-alive period | Reconnect, bytes |"
+                            + "\n|---|---:|---:|---:|");
             for (Future<String> row : threads.invokeAll(rows)) {
                 System.out.println(row.get());
             }
@@ -64,12 +63,20 @@ final class MeteredLinkBench {
         }
     }
 
+    /** Each bridge has its own, because their client IDs may be the same. */
+    private synchronized Mosquitto remote() {
+        Mosquitto remote = Mosquitto.builder().tls(authority.issue("127.0.0.1")).build();
+        remote.start();
+        return remote;
+    }
+
     private static EmulatedLink linkTo(Mosquitto remote) throws IOException {
         return new EmulatedLink(remote.tlsPort(), 10_000_000, Duration.ofMillis(20), Duration.ofSeconds(30));
     }
 
-    private String service(String defaults, Mosquitto remote) throws Exception {
-        try (Mosquitto local = Mosquitto.started();
+    private String service(String defaults) throws Exception {
+        try (Mosquitto remote = remote();
+                Mosquitto local = Mosquitto.started();
                 EmulatedLink link = linkTo(remote);
                 ServiceProcess service = ServiceProcess.builder(
                                 "metered-" + defaults, Files.createDirectory(directory.resolve(defaults)))
@@ -82,8 +89,9 @@ final class MeteredLinkBench {
         }
     }
 
-    private String mosquitto(Mosquitto remote) throws Exception {
-        try (EmulatedLink link = linkTo(remote);
+    private String mosquitto() throws Exception {
+        try (Mosquitto remote = remote();
+                EmulatedLink link = linkTo(remote);
                 Mosquitto local = Mosquitto.builder()
                         .lines(
                                 "connection up",

@@ -1,6 +1,5 @@
 package dev.mqttdq.egress;
 
-import dev.mqttdq.config.Defaults;
 import static io.netty.handler.codec.mqtt.MqttMessageType.CONNECT;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREL;
@@ -8,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.config.Defaults;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.message.BridgeMessage;

@@ -1,11 +1,11 @@
 package dev.mqttdq.testkit;
 
-import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.AccessSettings;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BridgeSettings.QosRule;
 import dev.mqttdq.config.BridgeSettings.RetainRule;
 import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.Profile;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.Secret;

@@ -1,8 +1,8 @@
 package dev.mqttdq.cli.mosquitto;
 
-import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.cli.mosquitto.MosquittoConfig.Section;
 import dev.mqttdq.cli.mosquitto.TopicRule.Mapping;
+import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.TopicFilter;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -114,7 +114,8 @@ final class ConnectionConverter {
 
     /** One session cannot tell the messages of such bridges apart. */
     private boolean incomingBridgesOverlap() {
-        List<TopicRule> incoming = rules.stream().filter(rule -> !rule.outgoing()).toList();
+        List<TopicRule> incoming =
+                rules.stream().filter(rule -> !rule.outgoing()).toList();
         return incoming.stream()
                 .anyMatch(one -> incoming.stream()
                         .anyMatch(other -> !one.mapping().equals(other.mapping())
@@ -132,12 +133,13 @@ final class ConnectionConverter {
             use("round_robin")
                     .filter(Directive::isTrue)
                     .ifPresentOrElse(
-                            option -> remote.comment(option.describe(
-                                    "a working connection is kept, but the first address is tried first when it closes")),
+                            option -> remote.comment(
+                                    option.describe(
+                                            "a working connection is kept, but the first address is tried first when it closes")),
                             () -> {
                                 remote.put("primary_retry_s", PRIMARY_RETRY_SECONDS);
-                                remote.comment(directive.describe(
-                                        "the first address is checked every " + PRIMARY_RETRY_SECONDS
+                                remote.comment(
+                                        directive.describe("the first address is checked every " + PRIMARY_RETRY_SECONDS
                                                 + " s while another is in use, with a client ID that ends in -probe"));
                             });
             if (rules.stream().anyMatch(rule -> !rule.outgoing())) {

@@ -54,8 +54,10 @@ public final class MosquittoImport {
         }
         config.global()
                 .last("acl_file")
-                .ifPresent(option -> local.comment(option.describe(
-                        "WARNING: mosquitto's own bridge is exempt from these rules; allow the bridged topics for mqtt-dq")));
+                .ifPresent(
+                        option -> local.comment(
+                                option.describe(
+                                        "WARNING: mosquitto's own bridge is exempt from these rules; allow the bridged topics for mqtt-dq")));
         boolean hasUser = copyCredential(config, "username", local);
         copyCredential(config, "password", local);
         boolean anonymous = listener.flatMap(one -> one.last("allow_anonymous"))
@@ -81,8 +83,10 @@ public final class MosquittoImport {
                 : words.get(1);
         local.put("server", new ServerAddress(host, listener.header().number(0)).written());
         listener.last("mount_point")
-                .ifPresent(option -> local.comment(option.describe(
-                        "WARNING: mqtt-dq sees only the topics below it, without the prefix; use a listener without one")));
+                .ifPresent(
+                        option -> local.comment(
+                                option.describe(
+                                        "WARNING: mqtt-dq sees only the topics below it, without the prefix; use a listener without one")));
         listener.last("max_qos")
                 .filter(option -> option.number(0) < 2)
                 .ifPresent(option ->

@@ -20,11 +20,13 @@ final class UnstatedDifferences {
             remarks.add("Topics with different prefixes use separate bridges. The order holds only within a bridge.");
         }
         if (!exactId && connection.last("remote_clientid").isEmpty()) {
-            remarks.add("The client IDs differ from mosquitto's. Check the remote's ACL, and end the old session there.");
+            remarks.add(
+                    "The client IDs differ from mosquitto's. Check the remote's ACL, and end the old session there.");
         }
         if (connection.last("notifications").isEmpty()) {
-            remarks.add("mosquitto publishes the connection state to $SYS/broker/connection/<client ID>/state by default."
-                    + " See notify.at for a JSON status.");
+            remarks.add(
+                    "mosquitto publishes the connection state to $SYS/broker/connection/<client ID>/state by default."
+                            + " See notify.at for a JSON status.");
         }
         return remarks;
     }
@@ -50,7 +52,8 @@ final class UnstatedDifferences {
                 .filter(Directive::isTrue)
                 .ifPresent(option -> remarks.add(option.describe(
                         "mosquitto drops outgoing messages during an outage; set queue.max_age to limit their age")));
-        String limit = "the queue is limited by queue.max_total_bytes, and drops the oldest messages instead of the newest";
+        String limit =
+                "the queue is limited by queue.max_total_bytes, and drops the oldest messages instead of the newest";
         List<Directive> limits = Stream.of("max_queued_messages", "max_queued_bytes")
                 .flatMap(key -> global.last(key).stream())
                 .toList();

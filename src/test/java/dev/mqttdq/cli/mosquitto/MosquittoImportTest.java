@@ -145,7 +145,12 @@ class MosquittoImportTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"topic a out 1", "topic a out 1;topic b in 1", "topic a both 1", "topic a/# in 1 x/;topic b/# in 1 y/", "topic a/# out 1 x/;topic b out"
+            strings = {
+                "topic a out 1",
+                "topic a out 1;topic b in 1",
+                "topic a both 1",
+                "topic a/# in 1 x/;topic b/# in 1 y/",
+                "topic a/# out 1 x/;topic b out"
             })
     void keepsAnExactClientId(String topics) throws IOException {
         assertThat(remote("remote_clientid pump-17;" + topics).link().clientid())
@@ -165,13 +170,16 @@ class MosquittoImportTest {
     @Test
     void returnsToThePrimaryUnlessTheAddressesAreEqual() throws IOException {
         assertThat(remote("address a b;topic a out").link().primaryRetry()).hasSeconds(30);
-        assertThat(remote("address a b;round_robin true;topic a out").link().primaryRetry()).isNull();
+        assertThat(remote("address a b;round_robin true;topic a out").link().primaryRetry())
+                .isNull();
         assertThat(remote("topic a out").link().primaryRetry()).isNull();
     }
 
     @Test
     void keepsAnExplicitInflightLimit() throws IOException {
-        assertThat(load("max_inflight_messages 1;" + BRIDGE + "topic a out 1").bridges().values())
+        assertThat(load("max_inflight_messages 1;" + BRIDGE + "topic a out 1")
+                        .bridges()
+                        .values())
                 .extracting(bridge -> bridge.maxInflight())
                 .containsExactly(1);
     }
