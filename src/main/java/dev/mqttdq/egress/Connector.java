@@ -22,6 +22,7 @@ import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionLog;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.HeapShare;
+import dev.mqttdq.mqtt.IsolationTurns;
 import dev.mqttdq.mqtt.Network.Lane;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.RemoteException;
@@ -115,6 +116,7 @@ final class Connector implements SessionListener<PublishingConnection> {
 
     private @Nullable PublishingConnection connection;
     private Connack limits = Connack.UNLIMITED;
+    private @Nullable IsolationTurns queuedAt;
     private @Nullable Runnable afterRotation;
     private @Nullable String connectionProblem = ConnectorSnapshot.NOT_YET;
     private @Nullable String server;
@@ -325,7 +327,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         bytesCounted = 0;
         limits = connack;
         window.open(limits);
-        poison.connected(now());
+        poison.restartPass(now());
         takeovers.connected(now());
         outcomes.clearRejection();
         connectionProblem = null;
@@ -520,7 +522,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         link.beginBatch(now());
         PublishingConnection current = connection;
         boolean publishing = isConnectedState() && !paused;
-        if (current != null && publishing) {
+        if (current != null && publishing && hasIsolationTurn(current)) {
             if (poison.isSearching()) {
                 if (window.size() == 0
                         && poison.advance(feeds.stream().allMatch(PartitionFeed::isExhausted), accepted, now())) {
@@ -535,6 +537,21 @@ final class Connector implements SessionListener<PublishingConnection> {
         }
         accountForBatch(publishing);
         snapshot = takeSnapshot();
+    }
+
+    /** False while this connector searches for a poison message, and another user of its connection is doing the same. */
+    private boolean hasIsolationTurn(PublishingConnection current) {
+        if (poison.isSearching()) {
+            queuedAt = current.isolationTurns();
+            if (queuedAt != null && !queuedAt.tryTake(this, now())) {
+                poison.restartPass(now());
+                return false;
+            }
+        } else if (queuedAt != null) {
+            queuedAt.leave(this);
+            queuedAt = null;
+        }
+        return true;
     }
 
     /** Whether sending cannot continue before the written QoS 0 messages are settled. */

@@ -32,6 +32,11 @@ public interface PublishingConnection extends MqttConnection {
     /** Whether no response can be expected yet: the oldest unacknowledged packet may be in transit, or reading is paused. */
     boolean isTransferring();
 
+    /** Shared by all users of the connection, and kept across its reconnects. Null if it has only one user. */
+    default @Nullable IsolationTurns isolationTurns() {
+        return null;
+    }
+
     /** Whether messages wait for the rate limit of the broker's profile. */
     boolean isRateLimited();
 

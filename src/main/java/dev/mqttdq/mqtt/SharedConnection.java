@@ -23,6 +23,8 @@ final class SharedConnection {
     /** Status messages that are only being reconfigured register their will again within this time. */
     private static final long WILL_REMOVAL_SECONDS = 5;
 
+    final IsolationTurns isolationTurns = new IsolationTurns();
+
     private final Network network;
     private final EventLoop thread;
     private final Set<ConnectionUser> users = new LinkedHashSet<>();

@@ -94,6 +94,11 @@ final class SharedPublisher extends ConnectionUser implements PublishingConnecti
     }
 
     @Override
+    public IsolationTurns isolationTurns() {
+        return shared.isolationTurns;
+    }
+
+    @Override
     public boolean isRateLimited() {
         BrokerConnection current = connection;
         return current != null && current.isRateLimited();

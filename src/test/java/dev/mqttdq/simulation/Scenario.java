@@ -102,10 +102,12 @@ final class Scenario {
     }
 
     /** Chooses other valid settings for one bridge. */
-    void reload(String bridge) {
+    void reload(String bridge, boolean keepPartitions) {
+        int partitions = configuration.bridges().get(bridge).bufferPoolSize();
         do {
             reloadable.put(bridge, choose(BRIDGE_SETTINGS));
-        } while (!sources().problems().isEmpty());
+        } while (!sources().problems().isEmpty()
+                || (keepPartitions && sources().load().bridges().get(bridge).bufferPoolSize() != partitions));
         configuration = sources().load();
     }
 

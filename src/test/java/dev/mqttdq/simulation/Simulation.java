@@ -312,7 +312,8 @@ final class Simulation {
 
     private void reload(String bridge) throws InterruptedException {
         service.bridges.stop(bridge);
-        scenario.reload(bridge);
+        // A documented limit: a poison message that is the last one in the former partitions has no control message.
+        scenario.reload(bridge, faults.contains(Fault.POISON));
         trace.fault("bridge " + bridge + " restarts with new settings");
         start(bridge);
     }

@@ -235,8 +235,8 @@ public final class PoisonDetector {
         return Duration.ofNanos(reconnectDelay);
     }
 
-    /** A new connection starts the pass again. */
-    public void connected(long now) {
+    /** Starts the time of the current pass again, on a new connection or after a wait. */
+    public void restartPass(long now) {
         stateSince = now;
     }
 

@@ -131,7 +131,7 @@ class PoisonDetectorTest {
             now += detector.reconnectDelay().toNanos();
             position = 0;
             connections++;
-            detector.connected(now);
+            detector.restartPass(now);
         }
     }
 }
