@@ -15,7 +15,6 @@ import org.springframework.boot.context.properties.bind.Name;
  * One bridge, its remote included: two equal ones need no rebuild.
  *
  * @param name its key in {@code bridges}
- * @param defaults the configuration's top-level setting
  * @param enable Whether the bridge runs. Disabling it purges its queue.
  * @param renamedFrom The bridge's previous name. It takes over the backlog on disk and the session at the source.
  * @param source The broker to subscribe to: {@code local}, or a name in <code>remotes</code>.
@@ -25,6 +24,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param clientidPrefix Client ID prefix, followed by the connection index. Must be unique per site. Empty selects the default.
  * @param keepalive MQTT keep-alive in seconds; 0 disables it. An MQTT 5 remote's Server Keep Alive overrides it.
  * @param poolSize Number of connections to the remote. Always 1 with the {@code azure-iot-hub} profile.
+ * @param connectOnDemand Whether the bridge keeps one connection while idle, and opens the others only for a backlog.
  * @param bufferPoolSize Number of queue partitions; partition i uses connection i mod {@code pool_size}. Use a multiple of
  *     {@code pool_size}.
  * @param filterTopic Topic filter, or list of filters, to forward. A message that matches several is forwarded once. Wildcards
@@ -58,7 +58,6 @@ import org.springframework.boot.context.properties.bind.Name;
  */
 public record BridgeSettings(
         String name,
-        Defaults defaults,
         @DefaultValue("true") boolean enable,
         @Nullable String renamedFrom,
         @Quiet @DefaultValue(BrokerSettings.LOCAL) BrokerSettings source,
@@ -70,6 +69,7 @@ public record BridgeSettings(
         Duration keepalive,
 
         @DefaultValue("4") @Min(1) int poolSize,
+        @Quiet @DefaultValue("false") boolean connectOnDemand,
         @DefaultValue("4") @Min(1) int bufferPoolSize,
         TopicFilters filterTopic,
         @Nullable TopicFilters excludeTopic,

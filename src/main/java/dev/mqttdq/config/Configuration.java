@@ -17,8 +17,6 @@ import org.springframework.boot.context.properties.bind.Name;
  *
  * @param dataDir absolute
  * @param nodeName this instance among several
- * @param defaults The set of default values. {@code v2} is recommended; {@code v1} is compatible with the EMQX plugin. Explicit
- *     settings override both.
  * @param local the local broker, with the server that it has by default
  * @param remotes by name, sorted
  * @param bridges by name, sorted
@@ -31,7 +29,6 @@ import org.springframework.boot.context.properties.bind.Name;
 public record Configuration(
         Path dataDir,
         String nodeName,
-        @DefaultValue("v1") Defaults defaults,
         @DefaultValue("localhost:1883") BrokerSettings local,
         ClusterSettings cluster,
         EngineSettings engine,

@@ -1,11 +1,10 @@
 package dev.mqttdq.egress;
 
 import dev.mqttdq.config.BridgeSettings;
-import dev.mqttdq.config.Defaults;
 import dev.mqttdq.egress.flow.Bottleneck;
 
 /**
- * Decides whether a connector needs a connection of its own. With {@code defaults = v2}, the connectors of a bridge share one, and
+ * Decides whether a connector needs a connection of its own. With {@code connect_on_demand}, the connectors of a bridge share one, and
  * each opens another only while it has a backlog. Partitions never change their connector, so the order per topic holds. Belongs to
  * the connector's loop, which samples once a second.
  */
@@ -26,12 +25,8 @@ final class ConnectionDemand {
         this.enabled = enabled;
     }
 
-    /** A persistent session belongs to one connector, and the remote's {@code connections} fix the number already. */
     static boolean appliesTo(BridgeSettings settings) {
-        return settings.defaults() == Defaults.V2
-                && settings.poolSize() > 1
-                && settings.remote().connections() == 0
-                && settings.remoteSession() != BridgeSettings.RemoteSession.PERSISTENT;
+        return settings.connectOnDemand() && settings.poolSize() > 1;
     }
 
     /**

@@ -6,7 +6,6 @@ import dev.mqttdq.config.CanarySettings;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
-import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.EngineSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.Notice;
@@ -82,7 +81,6 @@ final class FakeConfiguration implements ConfigurationStates {
         Configuration configuration = new Configuration(
                 Path.of("/data"),
                 "node-a",
-                Defaults.V1,
                 TestSettings.of(
                         BrokerSettings.class, Map.of("name", "local", "broker", new ServerAddress("localhost", 1883))),
                 new ClusterSettings(false, List.of(), Secret.NONE, Duration.ofSeconds(5), "mqtt-dq"),

@@ -30,7 +30,7 @@ final class MeteredLinkBench {
     private static final int RECONNECT_SECONDS = 8;
 
     private static final String CONFIG = """
-            defaults = %s
+            bridges.up.connect_on_demand = %s
             local { server = "%s" }
             remotes.far { server = "127.0.0.1:%d", ssl { enable = true, verify = verify_peer, cacertfile = "%s" } }
             bridges.up { remote = far, filter_topic = "devices/#", remote_topic = "${topic}", keepalive_s = %d }
@@ -50,7 +50,7 @@ final class MeteredLinkBench {
         ExecutorService threads = Executors.newCachedThreadPool();
         try {
             List<Callable<String>> rows =
-                    List.of(() -> bench.service("v2"), () -> bench.service("v1"), bench::mosquitto);
+                    List.of(() -> bench.service(true), () -> bench.service(false), bench::mosquitto);
             System.out.println(
                     "| Bridge | First connect, bytes | Idle, bytes per keep-alive period | Reconnect, bytes |"
                             + "\n|---|---:|---:|---:|");
@@ -74,18 +74,18 @@ final class MeteredLinkBench {
         return new EmulatedLink(remote.tlsPort(), 10_000_000, Duration.ofMillis(20), Duration.ofSeconds(30));
     }
 
-    private String service(String defaults) throws Exception {
+    private String service(boolean onDemand) throws Exception {
         try (Mosquitto remote = remote();
                 Mosquitto local = Mosquitto.started();
                 EmulatedLink link = linkTo(remote);
                 ServiceProcess service = ServiceProcess.builder(
-                                "metered-" + defaults, Files.createDirectory(directory.resolve(defaults)))
+                                "metered-" + onDemand, Files.createDirectory(directory.resolve("service-" + onDemand)))
                         .config(CONFIG.formatted(
-                                defaults, local.address(), link.port(), authority.certificate(), KEEP_ALIVE_SECONDS))
+                                onDemand, local.address(), link.port(), authority.certificate(), KEEP_ALIVE_SECONDS))
                         .start()
                         .awaitReady()) {
             service.status().awaitOk("up");
-            return measure("mqtt-dq, `defaults = " + defaults + "`", link);
+            return measure("mqtt-dq, `connect_on_demand = " + onDemand + "`", link);
         }
     }
 

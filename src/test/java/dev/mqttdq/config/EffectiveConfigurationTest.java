@@ -77,7 +77,13 @@ class EffectiveConfigurationTest {
         BridgeSettings bridge = configuration.bridges().values().iterator().next();
 
         assertThat(keys(EffectiveConfiguration.bridge(configuration, bridge)))
-                .containsExactlyElementsOf(keys(BridgeSettings.class));
+                .containsExactlyElementsOf(keys(BridgeSettings.class).stream()
+                        .filter(key -> !key.equals("connect_on_demand"))
+                        .toList());
+        // It is shown only if set, and cannot be combined with the shared connection above.
+        ConfigurationSources onDemand = ConfigurationSources.valid("connect_on_demand = true", "");
+        assertThat(keys(EffectiveConfiguration.bridge(onDemand.configuration(), onDemand.bridge())))
+                .contains("connect_on_demand");
         assertThat(keys(EffectiveConfiguration.broker(configuration, bridge.remote())))
                 .containsExactlyElementsOf(keys(BrokerSettings.class));
         assertThat(keys(SettingsTree.map(

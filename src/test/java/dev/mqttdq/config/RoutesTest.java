@@ -7,6 +7,7 @@ import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.message.TopicFilters;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -203,6 +204,18 @@ class RoutesTest {
 
     private static BridgeSettings bridge(Configuration configuration, String name) {
         return Objects.requireNonNull(configuration.bridges().get(name));
+    }
+
+    @Test
+    void connectingOnDemandIsRefusedWhereTheNumberOfConnectionsIsFixed() {
+        assertThat(ConfigurationSources.valid("connect_on_demand = true", "").problems())
+                .isEmpty();
+        for (ConfigurationSources fixed : List.of(
+                ConfigurationSources.valid("connect_on_demand = true, remote_session = persistent", ""),
+                ConfigurationSources.valid("connect_on_demand = true", "connections = 2"),
+                ConfigurationSources.valid("connect_on_demand = true", "clientid = device"))) {
+            assertThat(fixed.problems()).extracting(Problem::key).containsExactly("bridges.b.connect_on_demand");
+        }
     }
 
     @Test

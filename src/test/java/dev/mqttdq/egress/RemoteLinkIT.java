@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.config.Defaults;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.message.BridgeMessage;
@@ -217,7 +216,7 @@ class RemoteLinkIT {
                         new EmulatedLink(broker.port(), 10_000_000, Duration.ofMillis(200), Duration.ofSeconds(1));
                 TcpProxy counter = TcpProxy.to(link.port());
                 RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(counter.port())
-                        .defaults(Defaults.V2)
+                        .connectOnDemand()
                         .connections(4)
                         .partitions(4)
                         .maxInflight(2)

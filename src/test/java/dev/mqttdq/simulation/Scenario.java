@@ -30,6 +30,7 @@ final class Scenario {
             Map.entry("proto_ver", List.of("v3", "v4", "v5", "v5", "v5")),
             Map.entry("keepalive_s", List.of(0, 5)),
             Map.entry("pool_size", List.of(1, 2)),
+            Map.entry("connect_on_demand", List.of(true)),
             Map.entry("buffer_pool_size", List.of(1, 1, 2)),
             Map.entry("max_inflight", List.of(1, 100, "auto")),
             Map.entry("priority", List.of(0, 9)),

@@ -5,7 +5,6 @@ import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BridgeSettings.QosRule;
 import dev.mqttdq.config.BridgeSettings.RetainRule;
 import dev.mqttdq.config.BrokerSettings;
-import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.Profile;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.Secret;
@@ -39,7 +38,7 @@ public final class BridgeSettingsBuilder {
     private Duration keepalive = Duration.ofSeconds(60);
     private int connections = 1;
     private int sharedConnections;
-    private Defaults defaults = Defaults.V1;
+    private boolean connectOnDemand;
     private int partitions = 1;
     private String remoteTopic = TopicTemplate.PLACEHOLDER;
     private QosRule remoteQos = QosRule.KEEP;
@@ -131,8 +130,8 @@ public final class BridgeSettingsBuilder {
     }
 
     /** Only for what a running bridge derives from it; the other settings keep this builder's values. */
-    public BridgeSettingsBuilder defaults(Defaults defaults) {
-        this.defaults = defaults;
+    public BridgeSettingsBuilder connectOnDemand() {
+        connectOnDemand = true;
         return this;
     }
 
@@ -203,7 +202,7 @@ public final class BridgeSettingsBuilder {
                 BridgeSettings.class,
                 Map.ofEntries(
                         Map.entry("name", name),
-                        Map.entry("defaults", defaults),
+                        Map.entry("connectOnDemand", connectOnDemand),
                         Map.entry("remote", remote()),
                         Map.entry("protoVer", version),
                         Map.entry("clientidPrefix", clientidPrefix),

@@ -40,9 +40,6 @@ public final class Settings<R> {
             "limits.max_shard_message_count", "limits.max_message_count",
             "limits.max_shard_message_bytes", "limits.max_message_bytes");
 
-    /** The top-level setting. Other records that have a component of this name inherit its value. */
-    public static final String DEFAULTS = "defaults";
-
     /** What records have beside their settings. */
     private static final Set<String> NO_SETTINGS =
             Set.of("name", "certificates", "shadowsLocal", "dataDir", "nodeName", "variables", "notices");
@@ -67,8 +64,7 @@ public final class Settings<R> {
         Constructor<R> constructor = Records.constructor(type);
         for (int i = 0; i < components.length; i++) {
             String name = components[i].getName();
-            boolean isInherited = name.equals(DEFAULTS) && type != Configuration.class;
-            if (!NO_SETTINGS.contains(name) && !isInherited && !List.of(given).contains(name)) {
+            if (!NO_SETTINGS.contains(name) && !List.of(given).contains(name)) {
                 Setting setting = Setting.of(components[i], constructor.getParameters()[i]);
                 byComponent.put(name, setting);
                 if (setting.form() != Form.GROUP) {

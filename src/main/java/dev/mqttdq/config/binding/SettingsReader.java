@@ -1,7 +1,6 @@
 package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.BrokerSettings;
-import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.ProxyAddress;
 import dev.mqttdq.config.ServerAddress;
@@ -49,9 +48,6 @@ public final class SettingsReader {
 
     private @Nullable Object shadowing;
 
-    /** Read before all other settings. */
-    private Defaults defaults = Defaults.V1;
-
     /** @param environment the variables of the operating system, by name */
     public SettingsReader(Findings findings, Function<String, @Nullable String> environment, Path dataDir) {
         this.findings = findings;
@@ -85,7 +81,6 @@ public final class SettingsReader {
         Map<String, Object> tree = new HashMap<>(written);
         Spellings.expandUrl(tree, path.isEmpty() ? "local." : "", path, findings);
         Map<String, Object> values = new HashMap<>(given);
-        values.putIfAbsent(Settings.DEFAULTS, defaults);
         publisherIsTold |= !tree.getOrDefault("queues.from_property", "").equals("");
         String name = String.valueOf(given.get("name"));
         settings.byKey().forEach((key, setting) -> {
@@ -99,9 +94,6 @@ public final class SettingsReader {
             };
             boolean isBroker = setting.component().getType() == BrokerSettings.class;
             values.put(key, isBroker ? broker(Objects.requireNonNull(value), place, path) : value);
-            if (value instanceof Defaults chosen) {
-                defaults = chosen;
-            }
             if (place.equals(REMOTES)) {
                 brokers.putAll(SettingsTree.map(value));
                 shadowing = brokers.put(BrokerSettings.LOCAL, BROKER.create(BrokerSettings.LOCAL, values));

@@ -77,7 +77,7 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
         if (now.equals(old)) {
             return null;
         }
-        return old.defaults() == now.defaults() && BRIDGE.differLiveOnly(old, now) ? Kind.SENDING_ONLY : Kind.REBUILD;
+        return BRIDGE.differLiveOnly(old, now) ? Kind.SENDING_ONLY : Kind.REBUILD;
     }
 
     public boolean isEmpty() {

@@ -76,6 +76,16 @@ public final class ConfigurationRules {
                     "must be clean with proto_ver = v3 or with shared connections ("
                             + bridge.remote().key() + ".connections or .clientid)");
         }
+        if (bridge.connectOnDemand()
+                && (bridge.remoteSession() == BridgeSettings.RemoteSession.PERSISTENT
+                        || bridge.remote().connections() > 0)) {
+            findings.refuse(
+                    path + ".connect_on_demand",
+                    true,
+                    "must be false with remote_session = persistent or with shared connections ("
+                            + bridge.remote().key()
+                            + ".connections or .clientid), which fix the number of connections");
+        }
         if (bridge.restoreRetained() && configuration.cluster().enabled()) {
             findings.refuse(
                     path + ".restore_retained",
