@@ -90,6 +90,7 @@ final class Ledger {
 
     /** An append that a crash interrupts may still be recovered, and then replaces older values. */
     void appending(Message message) {
+        message.written = true;
         lastStored.merge(message.topic, message.id, Math::max);
     }
 
@@ -136,9 +137,15 @@ final class Ledger {
         }
     }
 
-    /** With {@code queue.sync = os}, a power failure may lose whatever was stored. */
+    /**
+     * A torn write may keep the later of two unacknowledged messages, ahead of the redelivery of the earlier one. With
+     * {@code queue.sync = os}, whatever was stored may be lost.
+     */
     void powerFailed() {
         for (Message message : messages) {
+            if (message.written && !message.stored) {
+                unordered.add(message.topic);
+            }
             if (message.stored && settings.apply(message.bridge).queue().sync() == StorageSettings.Sync.OS) {
                 message.excused = true;
             }

@@ -21,6 +21,9 @@ final class Message {
     /** The guarantees cover it: the source holds it with QoS 1 or 2, or the service has stored it. */
     boolean guaranteed;
 
+    /** Its append has begun. */
+    boolean written;
+
     boolean stored;
     /** Dead-lettered, or dropped for a documented reason. */
     boolean excused;

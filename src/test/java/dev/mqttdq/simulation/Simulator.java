@@ -47,7 +47,7 @@ public final class Simulator implements AutoCloseable {
     /** {@code <minutes> [first seed]} lists the failing seeds; {@code --seed <seed>} prints the trace of one. */
     public static void main(String[] arguments) {
         // The trace still gets the log of each run.
- ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.ERROR);
+        ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.ERROR);
         int failures = 0;
         try (Simulator simulator = new Simulator()) {
             if (arguments[0].equals("--seed")) {
