@@ -31,7 +31,7 @@ interface Disk {
 
     /** Makes the content of a file that an earlier process wrote survive a power failure. */
     default void force(Path file) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }
