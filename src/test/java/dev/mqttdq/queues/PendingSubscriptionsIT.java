@@ -87,6 +87,7 @@ class PendingSubscriptionsIT {
     @Test
     void aMissingQueueIsMadeForASubscriptionThatNamesAFilter() {
         try (QueueConsumer consumer = QueueConsumer.start(node.listenerPort(), "mqttv311", "$queue/made/made/+")) {
+            await("it is made").until(() -> node.queues().exists("made"));
             node.queues().await("made", counts -> counts.subscribers() == 1);
             publish("made/t", 1);
 
