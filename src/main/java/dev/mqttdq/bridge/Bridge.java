@@ -8,16 +8,15 @@ import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.egress.RemotePublisher;
 import dev.mqttdq.egress.retry.RetryAdvice;
 import dev.mqttdq.ingress.EnqueueCounter;
+import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.IngressAdapter;
 import dev.mqttdq.ingress.IngressState;
 import dev.mqttdq.ingress.IngressState.Presence;
 import dev.mqttdq.ingress.LocalSubscription;
-import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.lifecycle.Running;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.message.TopicHash;
-import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.PartitionQueue;
@@ -36,17 +35,14 @@ import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
 
 /**
- * A running bridge: its partitions, the session at the local broker that fills them, and the connectors that empty them.
- * Usable from the constructor's end to {@link #stop}; a configuration that differs in more than what is read for each
- * message gets a new one.
+ * A running bridge: its partitions, the inbound flow that fills them, and the connectors that empty them. A configuration change
+ * replaces it, unless the change affects only settings that are read for each message.
  *
- * <p>Order of the end: ingress, then connectors, then stores, so that nothing is acknowledged that a closed store cannot
- * take.
+ * <p>It stops the inbound flow, then the connectors, then the partitions, so that neither side uses a closed store.
  */
 final class Bridge implements Running {
 
     private static final Logger log = LoggerFactory.getLogger(Bridge.class);
-    private static final Duration DRAIN_LIMIT = Duration.ofSeconds(2);
     private static final Duration INFLIGHT_GRACE = Duration.ofSeconds(3);
     private static final Duration RETAINED_CHECK = Duration.ofSeconds(1);
     private static final Duration SURPLUS_CHECK = Duration.ofMillis(250);
@@ -59,14 +55,14 @@ final class Bridge implements Running {
     private final IngressAdapter ingress;
     private final ConnectorPool connectors;
     private final RetainedRestore restore;
-    private final IntegrationFlowRegistration inbound;
+    private final InboundFlow inbound;
     private final IntegrationFlowRegistration outbound;
     private volatile boolean paused;
 
     /**
-     * Takes the partitions over.
+     * Takes ownership of the partitions.
      *
-     * @param node this instance among several; null where it is alone
+     * @param node this instance's name in a cluster; null for a single instance
      */
     Bridge(
             BridgeSettings settings,
@@ -98,13 +94,15 @@ final class Bridge implements Running {
                         node,
                         context.links(),
                         context.sources().gateTo(settings.remote())));
-        ingress = new IngressAdapter(
+        inbound = new InboundFlow(
+                name,
                 subscription,
-                context.sessions(),
-                runtime,
-                new ReceiveBudget(context.network().held()::bytes),
-                new EnqueueCounter(name, counters.queue(), counters::enqueued, context.nanoTime()),
+                InboundFlow.Target.of(
+                        partitions.present(),
+                        new EnqueueCounter(name, counters.queue(), counters::enqueued, context.nanoTime())),
+                new InboundFlow.Context(context.flows(), context.sessions(), runtime),
                 counters.source());
+        ingress = inbound.adapter();
         restore = new RetainedRestore(
                 settings,
                 ingress,
@@ -112,8 +110,6 @@ final class Bridge implements Running {
                 context.sources(),
                 context.network().random());
         reconfigureIngress(settings);
-        inbound = context.flows().inbound(name + "-in", ingress, PartitionChannel.of(partitions.present()));
-        context.network().held().join();
     }
 
     @Override
@@ -137,14 +133,14 @@ final class Bridge implements Running {
         });
     }
 
-    /** Goes from one generation of partitions to the next when the earlier one is empty. */
+    /** Switches to the next generation of partitions when the earlier one is empty. */
     private void watchSurplus() {
         if (!partitions.hasSurplus()) {
             return;
         }
         ingressLoop.schedule(SURPLUS_CHECK, () -> {
             if (partitions.isSurplusEmpty()) {
-                // Deleting files may take a moment.
+                // Deleting files blocks.
                 context.blockingTasks().execute(this::retireSurplus);
             } else {
                 watchSurplus();
@@ -162,7 +158,7 @@ final class Bridge implements Running {
         watchSurplus();
     }
 
-    /** New settings that differ only in what is read for each message. */
+    /** Applies a change of the settings that are read for each message. */
     void reconfigure(BridgeSettings next) {
         connectors.reconfigure(next);
         partitions.reconfigure(next);
@@ -187,7 +183,7 @@ final class Bridge implements Running {
         ingress.leave();
     }
 
-    /** Takes messages again after {@link #leave}. */
+    /** Subscribes again after {@link #leave}. */
     void stay() {
         ingress.stay();
     }
@@ -219,15 +215,12 @@ final class Bridge implements Running {
         try {
             context.sources().remove(settings.name(), ingress);
             context.sources().remove(settings.name(), restore);
-            ingress.drain(DRAIN_LIMIT);
-            context.flows().remove(inbound);
-            ingressLoop.executeAndWait(() -> {}, INFLIGHT_GRACE);
+            inbound.drainAndStop();
             connectors.stop(INFLIGHT_GRACE);
         } finally {
             partitions.close();
             ingressLoop.close();
             context.flows().remove(outbound);
-            context.network().held().leave();
         }
     }
 
@@ -251,7 +244,7 @@ final class Bridge implements Running {
                         message -> present.get(TopicHash.partition(message.topic(), present.size())));
     }
 
-    /** How it does, with these settings, which may differ in what is read for each message. */
+    /** @param now the current settings, which {@link #reconfigure} may have changed */
     BridgeSnapshot snapshot(BridgeSettings now) {
         List<List<PartitionSnapshot>> generations = partitions.snapshots();
         List<PartitionSnapshot> all = generations.stream().flatMap(List::stream).toList();
@@ -259,7 +252,7 @@ final class Bridge implements Running {
                 .mapToObj(index -> buffer(index, all.get(index), now.queue().maxTotalBytes()))
                 .toList();
         List<ConnectorSnapshot> sending = connectors.snapshots().stream()
-                .map(connector -> connector.handedOut(handedOut(connector.index(), generations)))
+                .map(connector -> connector.handedOut(dispatched(connector.index(), generations)))
                 .toList();
         Duration idle = Duration.ofNanos(context.nanoTime().getAsLong() - connectors.lastProgressNanos());
         IngressState session = ingress.state();
@@ -289,8 +282,8 @@ final class Bridge implements Running {
                 partition.broken());
     }
 
-    /** By the partitions of one connector, to the end of which nothing is recorded on disk yet. */
-    private long handedOut(int connector, List<List<PartitionSnapshot>> generations) {
+    /** Counts the messages that were dispatched to a connector, and whose settlement is not on disk yet. */
+    private long dispatched(int connector, List<List<PartitionSnapshot>> generations) {
         return generations.stream()
                 .flatMapToLong(partitions -> IntStream.range(0, partitions.size())
                         .filter(index -> index % settings.poolSize() == connector)

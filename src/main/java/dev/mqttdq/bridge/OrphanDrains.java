@@ -2,16 +2,13 @@ package dev.mqttdq.bridge;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.ingress.EnqueueCounter;
-import dev.mqttdq.ingress.IngressAdapter;
+import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.IngressState.Presence;
 import dev.mqttdq.ingress.LocalSubscription;
-import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
-import dev.mqttdq.loop.ParallelTasks;
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.OrphanQueue;
@@ -20,6 +17,7 @@ import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
+import dev.mqttdq.store.StorageException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,9 +25,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
 
 /**
  * Moves the messages that a source broker still holds for a removed bridge into its orphaned queue, and then ends the session. The
@@ -41,7 +39,7 @@ final class OrphanDrains {
 
     private static final Logger log = LoggerFactory.getLogger(OrphanDrains.class);
 
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration OPEN_POLL = Duration.ofMinutes(1);
 
     private final BridgeContext context;
     private final StoredSelections selections;
@@ -57,7 +55,7 @@ final class OrphanDrains {
     /** Starts and finishes drains; returns the client IDs of the unfinished ones. */
     List<String> update(List<OrphanQueue> orphans, Collection<BrokerSettings> brokers) {
         for (String bridge : List.copyOf(running.keySet())) {
-            if (Objects.requireNonNull(running.get(bridge)).isOver()) {
+            if (Objects.requireNonNull(running.get(bridge)).isFinished()) {
                 running.remove(bridge).stop();
             }
         }
@@ -95,10 +93,29 @@ final class OrphanDrains {
         }
     }
 
-    /** Closes all orphaned queues, so that they can be adopted, counted or purged. */
+    /** Closes all orphaned queues, so that they can be adopted, counted or purged. A hung volume delays this only up to a timeout. */
     void stop() {
-        ParallelTasks.forEach(running.values(), Drain::stop, "orphan-stop", LifecycleManager.Times.DEFAULT.stop());
+        List<Drain> drains = List.copyOf(running.values());
         running.clear();
+        if (drains.isEmpty()) {
+            return;
+        }
+        CompletableFuture<?> stopped =
+                CompletableFuture.allOf(drains.stream().map(this::beginStop).toArray(CompletableFuture[]::new));
+        try {
+            drains.get(0).loop.await(stopped, LifecycleManager.Times.DEFAULT.stop());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Drains stop in parallel, because each may wait several seconds for its broker. */
+    private CompletableFuture<?> beginStop(Drain drain) {
+        return CompletableFuture.runAsync(drain::stop, context.blockingTasks()).whenComplete((done, failure) -> {
+            if (failure != null) {
+                log.error("Cannot stop draining the broker session {}; this is a bug", drain.clientId, failure);
+            }
+        });
     }
 
     private final class Drain {
@@ -108,8 +125,7 @@ final class OrphanDrains {
         private final Lease lease;
         private final String clientId;
         private final EventLoop loop;
-        private final IngressAdapter ingress;
-        private final IntegrationFlowRegistration flow;
+        private final InboundFlow flow;
 
         Drain(LogId root, Lease lease, LocalSubscription session) {
             this.root = root;
@@ -117,50 +133,64 @@ final class OrphanDrains {
             clientId = session.clientId();
             String name = session.bridge();
             QueueCounters counters = new QueueCounters();
+            loop = context.network().ingressLoop(name, context.nanoTime());
             try {
                 for (LogId partition :
                         context.engine().bridgeLogs().layout(root).current()) {
-                    partitions.add(PartitionQueues.await(context.partitions()
-                            .begin(
-                                    partition,
-                                    new PartitionId(name, partitions.size()),
-                                    PartitionSettings.UNLIMITED,
-                                    counters)));
+                    PartitionId id = new PartitionId(name, partitions.size());
+                    partitions.add(awaitOpen(
+                            context.partitions().begin(partition, id, PartitionSettings.UNLIMITED, counters)));
                 }
+                flow = new InboundFlow(
+                        name + "-orphan",
+                        session,
+                        InboundFlow.Target.of(
+                                partitions,
+                                new EnqueueCounter(name, counters, (message, latency) -> {}, context.nanoTime())),
+                        new InboundFlow.Context(
+                                context.flows(),
+                                context.sessions(),
+                                new SessionRuntime(loop, context.network(), context.wallClock(), lease)));
             } catch (RuntimeException e) {
-                partitions.forEach(PartitionQueue::close);
+                close();
                 throw e;
             }
-            loop = context.network().ingressLoop(name, context.nanoTime());
-            ingress = new IngressAdapter(
-                    session,
-                    context.sessions(),
-                    new SessionRuntime(loop, context.network(), context.wallClock(), lease),
-                    new ReceiveBudget(context.network().held()::bytes),
-                    new EnqueueCounter(name, counters, (message, latency) -> {}, context.nanoTime()));
-            flow = context.flows().inbound(name + "-orphan-in", ingress, PartitionChannel.of(partitions));
-            context.network().held().join();
-            ingress.leave();
+            flow.adapter().leave();
             flow.start();
         }
 
-        boolean isOver() {
-            return ingress.state().presence() == Presence.LEFT
+        /** Has no timeout, because recovery takes longer the larger the queue is. */
+        private PartitionQueue awaitOpen(CompletableFuture<PartitionQueue> opening) {
+            try {
+                while (!loop.await(opening, OPEN_POLL)) {
+                    log.debug("Still opening the orphaned queue of the broker session {}", clientId);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                var unused = opening.thenAcceptAsync(PartitionQueue::close, context.blockingTasks());
+                throw new StorageException(StorageException.Kind.CLOSED, "interrupted while opening its queue", e);
+            }
+            return PartitionQueues.await(opening);
+        }
+
+        boolean isFinished() {
+            return flow.adapter().state().presence() == Presence.LEFT
                     || !lease.equals(context.engine().ownership().lease(root));
         }
 
         void stop() {
             try {
-                ingress.drain(STOP_TIMEOUT);
-                context.flows().remove(flow);
-                loop.executeAndWait(() -> {}, STOP_TIMEOUT);
+                flow.drainAndStop();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } finally {
-                partitions.forEach(PartitionQueue::close);
-                loop.close();
-                context.network().held().leave();
+                close();
             }
+        }
+
+        private void close() {
+            partitions.forEach(PartitionQueue::close);
+            loop.close();
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.mqttdq.lifecycle;
 
+import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.PartitionChannel;
 import java.util.List;
 import org.springframework.context.event.ContextRefreshedEvent;
@@ -18,7 +19,7 @@ import org.springframework.stereotype.Component;
  * happens at a time.
  */
 @Component
-public class Flows extends IntegrationGraphServer {
+public class Flows extends IntegrationGraphServer implements InboundFlow.Registry {
 
     private final IntegrationFlowContext context;
     /** Part of each id, since an id whose registration once failed can never be used again. */
@@ -47,6 +48,7 @@ public class Flows extends IntegrationGraphServer {
      *
      * @param name of the flow, to which the generation is added
      */
+    @Override
     public synchronized IntegrationFlowRegistration inbound(
             String name, MessageProducerSupport adapter, List<PartitionChannel> channels) {
         IntegrationFlow flow;
@@ -89,6 +91,7 @@ public class Flows extends IntegrationGraphServer {
     }
 
     /** Stops a flow and forgets it. */
+    @Override
     public synchronized void remove(IntegrationFlowRegistration flow) {
         flow.destroy();
     }

@@ -4,7 +4,7 @@ import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.ingress.EnqueueCounter;
-import dev.mqttdq.ingress.IngressAdapter;
+import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.IngressState;
 import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.lifecycle.Running;
@@ -13,12 +13,12 @@ import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
-import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.queues.Instances.Owner;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.Settlement;
@@ -31,38 +31,32 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
 
 /**
- * A running queue: its messages on disk, the session at the local broker that brings them, and the dispatcher that hands
- * them to consumers.
+ * A running queue: its stored messages, the inbound flow from the local broker, and the dispatcher that delivers to consumers.
  *
- * <p>What the local broker was told is stored survives the process. A message leaves the queue when a consumer has
- * acknowledged it, a limit, its age or its expiry ended it, a newer one of its key took its place, or it became a dead letter.
- * Expiry is noticed when the message would be sent: what expires while nobody takes messages stays on disk, and counted, until
- * then or until it is too old. See {@link Dispatcher} for order and repeats, and {@link PartitionQueue} for what the disk promises.
+ * <p>A message that was acknowledged to the local broker survives the process. It is settled when a consumer acknowledges it, when a
+ * limit, its age or its expiry removes it, when a newer message with its key replaces it, or when it is dead-lettered. Expiry is checked
+ * at dispatch, so without consumers an expired message stays stored and counted until it exceeds the retention period. See
+ * {@link Dispatcher} for ordering and redelivery, and {@link PartitionQueue} for durability.
  *
- * <p>Sessions and consumers share a loop, whose thread serves other queues too. What consumers say may be told on any thread;
+ * <p>The source session and the consumers share a loop, whose thread serves other queues too. Any thread may report consumer events;
  * everything else belongs to the manager's loop.
  */
 final class MessageQueue implements Running {
 
-    // What one queue may hold in memory between the socket and the disk.
-    private static final long HAND_OVER_BYTES = 4L << 20;
-    /** Dead letters that another instance is to have wait here, also where none are to be kept. */
-    private static final long ON_THE_WAY_BYTES = 64L << 20;
+    /** Limits one queue's messages between the socket and storage. */
+    private static final long MAX_PENDING_BYTES = 4L << 20;
+    /** Buffers dead letters for a queue at another instance, even if this queue keeps none itself. */
+    private static final long FORWARDING_BYTES = 64L << 20;
 
     private static final Logger log = LoggerFactory.getLogger(MessageQueue.class);
-    private static final Duration DRAIN_LIMIT = Duration.ofSeconds(2);
     static final Duration ANSWER_GRACE = Duration.ofSeconds(3);
-    private static final Duration LOOP_LIMIT = Duration.ofSeconds(3);
+    private static final Duration BROWSE_TIMEOUT = Duration.ofSeconds(20);
 
     private final ManagedQueue managed;
     private final PartitionQueue store;
@@ -73,17 +67,16 @@ final class MessageQueue implements Running {
     private final EnqueueCounter enqueued;
     private final QueueIntake intake;
     private final DeadLetters deadLetters;
-    private final RepeatedWarning gaveUp;
+    private final RepeatedWarning deadLettered;
     private final SentMark sent;
-    private volatile Ingress ingress;
+    /** Each queue has its own session, so that a queue with a full disk blocks no other. */
+    private volatile InboundFlow inbound;
+
     private volatile @Nullable CompletableFuture<PartitionQueue> deadLetterStore;
     private boolean leaving;
     private boolean paused;
 
-    /** The session at the local broker. It is the queue's own, so that a queue whose disk is full holds back no other. */
-    private record Ingress(IngressAdapter adapter, IntegrationFlowRegistration flow) {}
-
-    /** Takes the store over. */
+    /** Takes ownership of the store. */
     MessageQueue(ManagedQueue managed, PartitionQueue store, QueueContext context) {
         this.managed = managed;
         this.store = store;
@@ -92,13 +85,13 @@ final class MessageQueue implements Running {
         loop = context.network().lane().loopOfQueue(managed.name(), "dispatch", context.nanoTime());
         runtime = new SessionRuntime(loop, context.network(), context.clock(), managed.lease());
         enqueued = new EnqueueCounter(managed.name(), managed.counters, (message, latency) -> {}, context.nanoTime());
-        // No two messages have the same id, whenever they came.
+        // Keeps message IDs unique across restarts.
         String run = Long.toString(runtime.wallClock().millis(), Character.MAX_RADIX);
         String idPrefix = managed.definition().id() + "-" + run + "-";
         intake = new QueueIntake(settings, managed.environment().publisher(), store, enqueued, idPrefix);
         deadLetters = context.stores()
                 .deadLetters(managed.definition(), deadLetterBytes(), opening -> deadLetterStore = opening);
-        gaveUp = new RepeatedWarning(context.nanoTime());
+        deadLettered = new RepeatedWarning(context.nanoTime());
         sent = context.stores()
                 .sent(
                         managed.definition().id(),
@@ -109,46 +102,36 @@ final class MessageQueue implements Running {
                 new Dispatcher.Surroundings(
                         loop,
                         runtime.wallClock(),
-                        RandomGenerator.getDefault(),
-                        this::giveUp,
+                        context.network().random(),
+                        this::deadLetterUndelivered,
                         managed.definition().id(),
                         sent),
                 managed.dispatched);
-        ingress = ingress();
-        runtime.network().held().join();
+        inbound = newInboundFlow();
     }
 
-    private Ingress ingress() {
-        IngressAdapter adapter = new IngressAdapter(
+    private InboundFlow newInboundFlow() {
+        return new InboundFlow(
+                "queue-" + managed.name(),
                 managed.environment().subscription(managed.definition(), context.sessions()),
-                context.sessions(),
-                runtime,
-                new ReceiveBudget(
-                        () -> Math.min(HAND_OVER_BYTES, runtime.network().held().bytes())),
-                enqueued);
-        return new Ingress(
-                adapter,
-                context.flows()
-                        .inbound(
-                                "queue-" + managed.name() + "-in",
-                                adapter,
-                                List.of(new PartitionChannel(intake::take))));
+                new InboundFlow.Target(List.of(new PartitionChannel(intake::take)), enqueued, MAX_PENDING_BYTES),
+                new InboundFlow.Context(context.flows(), context.sessions(), runtime));
     }
 
     @Override
     public void start() {
         pause(managed.isPaused());
-        // Its settings may have changed while it was opened, and nobody got what limits gave up.
+        // The settings may have changed while the store was opening, and it has no eviction handler yet.
         reconfigure();
-        ingress.flow().start();
+        inbound.start();
     }
 
-    /** Follows its settings as they are now; nothing is interrupted. */
+    /** Applies the current settings without interrupting the session or the consumers. */
     void reconfigure() {
         MessageQueueSettings settings = managed.definition().settings();
-        PartitionSettings kept = managed.partitionSettings(this::inherit);
+        PartitionSettings storage = managed.partitionSettings(this::deadLetterEvicted);
         intake.reconfigure(settings, managed.environment().publisher());
-        store.reconfigure(kept);
+        store.reconfigure(storage);
         deadLetters.reconfigure(deadLetterBytes());
         String former = settings.renamedFrom();
         Set<String> names = new HashSet<>(Set.of(managed.name()));
@@ -156,9 +139,9 @@ final class MessageQueue implements Running {
             names.add(former);
         }
         context.subscriptions().serve(this, names);
-        tell(present -> {
-            sent.prefer(kept.priority());
-            present.reconfigure(settings);
+        withDispatcher(target -> {
+            sent.prefer(storage.priority());
+            target.reconfigure(settings);
         });
     }
 
@@ -166,7 +149,7 @@ final class MessageQueue implements Running {
         MessageQueueSettings settings = managed.definition().settings();
         boolean forwarded =
                 settings.deadLetterQueue() != null && context.instances().haveOwners();
-        return Math.max(settings.deadLetterBytes(), forwarded ? ON_THE_WAY_BYTES : 0);
+        return Math.max(settings.deadLetterBytes(), forwarded ? FORWARDING_BYTES : 0);
     }
 
     /** A store that is still opening or broken looks empty, so the count alone must not justify deleting it. */
@@ -175,10 +158,18 @@ final class MessageQueue implements Running {
         if (opening == null) {
             return false;
         }
-        return !opening.isDone()
-                || opening.isCompletedExceptionally()
-                || opening.join().snapshot().broken()
-                || !StoredMessages.answer(opening.join().browse(0, 1, 1)).isEmpty();
+        PartitionQueue letters = opening.isCompletedExceptionally() ? null : opening.getNow(null);
+        if (letters == null || letters.snapshot().broken()) {
+            return true;
+        }
+        CompletableFuture<List<StoredMessage>> first = letters.browse(0, 1, 1);
+        try {
+            return !loop.await(first, BROWSE_TIMEOUT)
+                    || !PartitionQueues.await(first).isEmpty();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return true;
+        }
     }
 
     TopicFilter topicFilter() {
@@ -191,11 +182,11 @@ final class MessageQueue implements Running {
             return;
         }
         this.paused = paused;
-        tell(present -> {
+        withDispatcher(target -> {
             if (paused) {
-                present.pause(() -> {});
+                target.pause(() -> {});
             } else {
-                present.resume();
+                target.resume();
             }
         });
     }
@@ -207,35 +198,33 @@ final class MessageQueue implements Running {
     @Override
     public void leave() {
         leaving = true;
-        ingress.adapter().leave();
+        inbound.adapter().leave();
     }
 
-    /** Goes to the local broker anew; consumers do not notice. */
+    /** Reconnects to the local broker with the current settings. Consumers are not affected. */
     void renewSession() throws InterruptedException {
-        ingress.adapter().drain(DRAIN_LIMIT);
-        context.flows().remove(ingress.flow());
-        loop.executeAndWait(() -> {}, LOOP_LIMIT);
+        inbound.drainAndStop();
         reconfigure();
-        ingress = ingress();
+        inbound = newInboundFlow();
         if (leaving) {
-            ingress.adapter().leave();
+            inbound.adapter().leave();
         }
-        ingress.flow().start();
+        inbound.start();
     }
 
-    /** Something is to be told to the dispatcher; from any thread. */
-    void tell(Consumer<Dispatcher> event) {
+    /** Runs a task on the dispatcher's loop. Any thread may call. */
+    void withDispatcher(Consumer<Dispatcher> event) {
         loop.execute(() -> event.accept(dispatcher));
     }
 
     @Override
     public IngressState session() {
-        return ingress.adapter().state();
+        return inbound.adapter().state();
     }
 
-    /** Done when it gets everything that is published. */
+    /** Completes when the local broker first grants the subscription. */
     CompletableFuture<Void> subscribed() {
-        return ingress.adapter().subscribed();
+        return inbound.adapter().subscribed();
     }
 
     @Override
@@ -250,41 +239,41 @@ final class MessageQueue implements Running {
                 : "its consumers have not acknowledged all messages yet";
     }
 
-    /** Gets what limits give up, on the partition's thread. */
-    private void inherit(StoredMessage stored, DropReason reason) {
+    /** Receives the messages that a limit evicts, on the partition's thread. */
+    private void deadLetterEvicted(StoredMessage stored, DropReason reason) {
         String why = reason == DropReason.LIMIT
                 ? "the queue exceeded its limits"
                 : "it was older than data_retention_period";
         DeadLetter letter = new DeadLetter(
                 stored.message(), reason, 0, why, runtime.wallClock().millis());
-        keep(letter, () -> store.settle(stored.offset(), Settlement.dropped(reason)));
+        storeDeadLetter(letter, () -> store.settle(stored.offset(), Settlement.dropped(reason)));
     }
 
-    /** Keeps what consumers did not take. */
-    private void giveUp(DeadLetter letter, Runnable whenKept) {
-        gaveUp.warn(suppressed -> log.warn(
+    /** Receives the messages that have used up their delivery attempts. */
+    private void deadLetterUndelivered(DeadLetter letter, Runnable whenStored) {
+        deadLettered.warn(suppressed -> log.warn(
                 "Queue {}: dead-lettered a message on topic {} after {} failed attempts (last failure: {}){}",
                 managed.name(),
                 Printable.of(letter.message().topic()),
                 letter.attempts(),
                 letter.detail(),
                 RepeatedWarning.suppressed(suppressed)));
-        keep(letter, whenKept);
+        storeDeadLetter(letter, whenStored);
     }
 
     /** Stores a dead letter in a local {@code dead_letter_queue}, or else with this queue. Any thread may call. */
-    private void keep(DeadLetter letter, Runnable whenKept) {
+    private void storeDeadLetter(DeadLetter letter, Runnable whenStored) {
         String name = managed.definition().settings().deadLetterQueue();
         MessageQueue other = name == null ? null : context.subscriptions().running(name);
         if (other == null || other == this || context.instances().ownerOf(other.managed.name()) == Owner.ANOTHER) {
-            deadLetters.keep(letter, whenKept);
+            deadLetters.keep(letter, whenStored);
             return;
         }
         var unused = other.enqueue(letter).whenComplete((accepted, failure) -> {
             if (failure == null && accepted) {
-                whenKept.run();
+                whenStored.run();
             } else {
-                deadLetters.keep(letter, whenKept);
+                deadLetters.keep(letter, whenStored);
             }
         });
     }
@@ -292,7 +281,7 @@ final class MessageQueue implements Running {
     /** Stores a dead letter from this queue's former owner. */
     CompletableFuture<Boolean> adopt(DeadLetter letter) {
         CompletableFuture<Boolean> stored = new CompletableFuture<>();
-        keep(letter, () -> stored.complete(true));
+        storeDeadLetter(letter, () -> stored.complete(true));
         return stored;
     }
 
@@ -311,7 +300,7 @@ final class MessageQueue implements Running {
         return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
     }
 
-    /** Done when it is on disk. */
+    /** Completes when the message is stored. */
     CompletableFuture<Void> put(BridgeMessage message) {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         if (!intake.take(message, AppendListener.of(stored))) {
@@ -330,7 +319,7 @@ final class MessageQueue implements Running {
         return new StoredMessages(List.of(store));
     }
 
-    /** As if they arrived now, and under no key, so that none of them replaces what came later. */
+    /** Enqueues them with a new arrival time and without a key, so that none replaces a newer message. */
     @Override
     public int resend(List<Found> found) {
         long now = runtime.wallClock().millis();
@@ -347,26 +336,23 @@ final class MessageQueue implements Running {
         return store.snapshot();
     }
 
-    /** Takes and hands out no more, and gives consumers a moment to acknowledge what they have. */
+    /** Stops receiving and dispatching, and gives consumers a moment to acknowledge their messages in flight. */
     void quiesce() throws InterruptedException {
-        ingress.adapter().drain(DRAIN_LIMIT);
-        CountDownLatch answered = new CountDownLatch(1);
-        tell(present -> present.pause(answered::countDown));
-        answered.await(ANSWER_GRACE.toNanos(), TimeUnit.NANOSECONDS);
+        inbound.drain();
+        CompletableFuture<Void> acknowledged = new CompletableFuture<>();
+        withDispatcher(target -> target.pause(() -> acknowledged.complete(null)));
+        loop.await(acknowledged, ANSWER_GRACE);
     }
 
     @Override
     public void stop() throws InterruptedException {
         context.subscriptions().serve(this, Set.of());
         try {
-            context.flows().remove(ingress.flow());
-            loop.executeAndWait(() -> {}, LOOP_LIMIT);
+            inbound.stop();
         } finally {
             store.close();
             deadLetters.close();
-
             loop.close();
-            runtime.network().held().leave();
         }
     }
 }

@@ -146,8 +146,8 @@ final class Subscriptions {
             detach = () -> {};
             if (queue != null) {
                 Consumer consumer = new Consumer(subscriber);
-                queue.tell(dispatcher -> dispatcher.attach(consumer));
-                detach = () -> queue.tell(dispatcher -> dispatcher.detach(consumer));
+                queue.withDispatcher(dispatcher -> dispatcher.attach(consumer));
+                detach = () -> queue.withDispatcher(dispatcher -> dispatcher.detach(consumer));
             }
         }
 
