@@ -2,8 +2,8 @@ package dev.mqttdq.cli;
 
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.file.PrivateFiles;
-import dev.mqttdq.file.WholeFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,7 +90,7 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
         if (Files.notExists(file) && !isManaged(environment)) {
             try {
                 PrivateFiles.createDirectories(directory);
-                WholeFile.create(file).close();
+                Disk.REAL.create(file).close();
             } catch (IOException e) {
                 log.warn(
                         "Cannot create {} ({}); pass a writable file with --config to edit bridges in the web UI",

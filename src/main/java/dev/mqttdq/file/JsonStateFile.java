@@ -68,9 +68,7 @@ public final class JsonStateFile<T> {
         }
         ObjectNode json = JSON.createObjectNode().put("version", version).setAll(JSON.<ObjectNode>valueToTree(content));
         try {
-            PrivateFiles.createDirectoryOf(path);
-            WholeFile.replace(path, ByteBuffer.wrap(JSON.writeValueAsBytes(json)), true, WholeFile::create);
-            WholeFile.sync(path.resolveSibling("."));
+            AtomicFile.write(Disk.REAL, path, ByteBuffer.wrap(JSON.writeValueAsBytes(json)));
             stored = content;
             failing = false;
         } catch (IOException e) {

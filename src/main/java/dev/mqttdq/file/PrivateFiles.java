@@ -23,14 +23,6 @@ public final class PrivateFiles {
         return Files.createDirectories(directory, only("rwx------"));
     }
 
-    /** Makes the directory that a file lies in, where it is missing. */
-    public static void createDirectoryOf(Path file) throws IOException {
-        Path parent = file.toAbsolutePath().getParent();
-        if (parent != null) {
-            createDirectories(parent);
-        }
-    }
-
     /** What a file is to be created with. */
     public static FileAttribute<?>[] ofFile() {
         return only("rw-------");

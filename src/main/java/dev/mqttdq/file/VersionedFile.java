@@ -1,7 +1,6 @@
 package dev.mqttdq.file;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -16,7 +15,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * A file that is replaced at once: whoever reads it, even after a power failure, finds the old content or the new one.
@@ -29,9 +27,15 @@ public final class VersionedFile {
     private static final String CONFIG_MAP_DATA = "..data";
 
     private final Path path;
+    private final Disk disk;
 
     public VersionedFile(Path path) {
+        this(path, Disk.REAL);
+    }
+
+    public VersionedFile(Path path, Disk disk) {
         this.path = path;
+        this.disk = disk;
     }
 
     /** Why the file cannot be replaced and where to change it instead; empty where it can. */
@@ -78,28 +82,31 @@ public final class VersionedFile {
         NavigableMap<Integer, Path> before = versions(target);
         Path kept = Files.exists(target) ? keep(target, before) : null;
         try {
-            WholeFile.replace(target, StandardCharsets.UTF_8.encode(text), true, fresh -> create(fresh, target));
+            if (kept != null) {
+                disk.force(kept);
+            }
+            createLike(target, AtomicFile.temporary(target));
+            AtomicFile.replace(disk, target, StandardCharsets.UTF_8.encode(text), true);
         } catch (IOException e) {
             if (kept != null) {
-                Files.deleteIfExists(kept);
+                disk.delete(kept);
             }
             throw e;
         }
-        WholeFile.sync(directory(target));
+        disk.sync(directory(target));
         while (before.size() >= KEPT) {
-            Files.delete(before.pollFirstEntry().getValue());
+            disk.delete(before.pollFirstEntry().getValue());
         }
     }
 
-    /** With the permissions of the one it replaces. */
-    private static FileChannel create(Path fresh, Path target) throws IOException {
-        Files.deleteIfExists(fresh);
+    /** Gives the new version the permissions of the old one before it has any content. */
+    private void createLike(Path target, Path fresh) throws IOException {
+        disk.delete(fresh);
         Files.createFile(fresh, PrivateFiles.ofFile());
         PosixFileAttributeView view = Files.getFileAttributeView(fresh, PosixFileAttributeView.class);
         if (view != null && Files.exists(target)) {
             view.setPermissions(Files.getPosixFilePermissions(target));
         }
-        return WholeFile.create(fresh);
     }
 
     private static Path keep(Path target, NavigableMap<Integer, Path> versions) throws IOException {
@@ -111,15 +118,13 @@ public final class VersionedFile {
         return target.resolveSibling(target.getFileName() + "." + number + ".bak");
     }
 
-    private static NavigableMap<Integer, Path> versions(Path target) throws IOException {
+    private NavigableMap<Integer, Path> versions(Path target) throws IOException {
         Pattern name = Pattern.compile(Pattern.quote(String.valueOf(target.getFileName())) + "\\.(\\d{1,9})\\.bak");
         TreeMap<Integer, Path> versions = new TreeMap<>();
-        try (Stream<Path> files = Files.list(directory(target))) {
-            for (Path file : (Iterable<Path>) files::iterator) {
-                Matcher matcher = name.matcher(String.valueOf(file.getFileName()));
-                if (matcher.matches()) {
-                    versions.put(Integer.parseInt(matcher.group(1)), file);
-                }
+        for (Path file : disk.list(directory(target))) {
+            Matcher matcher = name.matcher(String.valueOf(file.getFileName()));
+            if (matcher.matches()) {
+                versions.put(Integer.parseInt(matcher.group(1)), file);
             }
         }
         return versions;

@@ -4,6 +4,7 @@ import static dev.mqttdq.store.disk.DiskLogStore.directory;
 import static dev.mqttdq.store.disk.DiskLogStore.id;
 
 import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.BridgeLogs;
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.LogId;
@@ -39,14 +40,16 @@ public final class BridgeDirectories implements BridgeLogs {
     private static final int VERSION = 2;
 
     private final Path dataDir;
+    private final Disk disk;
     private final Catalog catalog;
 
     /** Bridge names by absolute directory. */
     private Map<Path, String> known = new TreeMap<>();
 
-    public BridgeDirectories(Path dataDir) {
+    public BridgeDirectories(Path dataDir, Disk disk) {
         this.dataDir = dataDir;
-        catalog = new DiskCatalog(dataDir);
+        this.disk = disk;
+        catalog = new DiskCatalog(dataDir, disk);
         VersionedProperties stored = VersionedProperties.read(catalog, FILE, VERSION);
         stored.properties()
                 .forEach((directory, bridge) -> known.put(dataDir.resolve(directory.toString()), bridge.toString()));
@@ -85,15 +88,15 @@ public final class BridgeDirectories implements BridgeLogs {
     @Override
     public synchronized Optional<LogId> find(String bridge) {
         return known.keySet().stream()
-                .filter(directory -> bridge.equals(known.get(directory)) && new QueueLayout(directory).exists())
+                .filter(directory -> bridge.equals(known.get(directory)) && new QueueLayout(directory, disk).exists())
                 .map(DiskLogStore::id)
                 .findFirst();
     }
 
     @Override
     public synchronized void adopt(LogId root, LogId former) {
-        QueueLayout left = new QueueLayout(directory(former));
-        new QueueLayout(directory(root)).adopt(directory(former));
+        QueueLayout left = new QueueLayout(directory(former), disk);
+        new QueueLayout(directory(root), disk).adopt(directory(former));
         // If both bridges have dead letters, those of the former one stay listed as an orphan.
         if (!left.exists()) {
             update(next -> next.remove(directory(former)));
@@ -102,13 +105,13 @@ public final class BridgeDirectories implements BridgeLogs {
 
     @Override
     public Layout prepare(LogId root, int partitions) {
-        new QueueLayout(directory(root)).prepare(partitions);
+        new QueueLayout(directory(root), disk).prepare(partitions);
         return layout(root);
     }
 
     @Override
     public Layout layout(LogId root) {
-        QueueLayout layout = new QueueLayout(directory(root));
+        QueueLayout layout = new QueueLayout(directory(root), disk);
         return new Layout(
                 ids(layout.present(layout.partitions())),
                 layout.surplus().stream().map(BridgeDirectories::ids).toList(),
@@ -135,13 +138,13 @@ public final class BridgeDirectories implements BridgeLogs {
 
     @Override
     public synchronized void delete(LogId root) {
-        new QueueLayout(directory(root)).purge();
+        new QueueLayout(directory(root), disk).purge();
         update(next -> next.remove(directory(root)));
     }
 
     @Override
     public long freeBytes(LogId root) {
-        return Disk.DISK.usableBytes(directory(root));
+        return disk.usableBytes(directory(root));
     }
 
     /** Memory changes only after the write, so that a failed change is retried and blocks no other bridge. */
@@ -170,9 +173,9 @@ public final class BridgeDirectories implements BridgeLogs {
         }
     }
 
-    private static boolean isQueue(Path directory) {
+    private boolean isQueue(Path directory) {
         try {
-            return new QueueLayout(directory).exists();
+            return new QueueLayout(directory, disk).exists();
         } catch (StorageException e) {
             // There is something, whatever it is.
             return true;

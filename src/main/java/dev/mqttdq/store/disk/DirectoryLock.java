@@ -1,5 +1,6 @@
 package dev.mqttdq.store.disk;
 
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.file.PrivateFiles;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
@@ -40,10 +41,11 @@ final class DirectoryLock implements AutoCloseable {
      * @param inUse the directories that this process has; thread-safe
      * @throws StorageException of kind LOCKED where somebody else has it
      */
-    static DirectoryLock acquire(Path directory, Set<Path> inUse) {
+    static DirectoryLock acquire(Path directory, Disk disk, Set<Path> inUse) {
         Path file = directory.resolve(FILE);
         return DiskErrors.wrapping("cannot lock", file, () -> {
-            Path real = PrivateFiles.createDirectories(directory).toRealPath();
+            disk.createDirectories(directory);
+            Path real = directory.toRealPath();
             if (!inUse.add(real)) {
                 throw refusal(directory);
             }

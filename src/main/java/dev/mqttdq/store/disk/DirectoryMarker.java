@@ -2,8 +2,8 @@ package dev.mqttdq.store.disk;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.mqttdq.file.PrivateFiles;
-import dev.mqttdq.file.WholeFile;
+import dev.mqttdq.file.AtomicFile;
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.Block;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
@@ -39,13 +39,13 @@ public final class DirectoryMarker {
     static final String FILE = "mqttdq.mark";
     static final int LAYOUT = 3;
 
-    private static final String FRESH = FILE + WholeFile.FRESH;
+    private static final String FRESH = FILE + AtomicFile.TEMPORARY;
 
     private static final Pattern LINE = Pattern.compile("(mqtt-dq (\\d{1,9}) (\\S+) (.+) )([0-9a-f]{8})\\n");
 
     private final Path directory;
     private final String owner;
-    private final Disk medium;
+    private final Disk disk;
 
     /**
      * Marks the directory of the service's notes, before anything in it is read. Where it cannot be written to, the log says
@@ -53,8 +53,8 @@ public final class DirectoryMarker {
      *
      * @throws StorageException where it cannot be read, or a later version has written there: nothing must be begun then
      */
-    static void openDataDirectory(Path directory) {
-        DirectoryMarker mark = new DirectoryMarker(directory, "a service");
+    static void openDataDirectory(Path directory, Disk disk) {
+        DirectoryMarker mark = new DirectoryMarker(directory, "a service", disk);
         mark.requireNobodyElse();
         try {
             // Each time: nothing else tells so surely whether it can be written to.
@@ -66,13 +66,13 @@ public final class DirectoryMarker {
 
     /** @param owner in one line, such as {@code bridge to_cloud} */
     public DirectoryMarker(Path directory, String owner) {
-        this(directory, owner, Disk.DISK);
+        this(directory, owner, Disk.REAL);
     }
 
-    public DirectoryMarker(Path directory, String owner, Disk medium) {
+    public DirectoryMarker(Path directory, String owner, Disk disk) {
         this.directory = directory;
         this.owner = owner;
-        this.medium = medium;
+        this.disk = disk;
     }
 
     /**
@@ -135,9 +135,9 @@ public final class DirectoryMarker {
             LOG.warn("Keeping directory {}, which contains files that mqtt-dq did not create: {}", directory, left);
             return;
         }
-        PartitionDirectory.delete(directory.resolve(FRESH));
-        PartitionDirectory.delete(directory.resolve(FILE));
-        PartitionDirectory.delete(directory);
+        for (Path path : List.of(directory.resolve(FRESH), directory.resolve(FILE), directory)) {
+            DiskErrors.run("cannot delete", path, () -> disk.delete(path));
+        }
     }
 
     boolean isMissing() {
@@ -172,20 +172,11 @@ public final class DirectoryMarker {
                 DirectoryMarker.class.getPackage().getImplementationVersion(), "development");
         String text = "mqtt-dq " + LAYOUT + " " + version + " " + owner + " ";
         try {
-            PrivateFiles.createDirectories(directory);
-            WholeFile.replace(
-                    directory.resolve(FILE), UTF_8.encode(text + checksum(text) + "\n"), true, medium::create);
-            sync(directory);
-            // Else a power failure could take a new directory, with all that is forced in it.
-            sync(directory.toAbsolutePath().getParent());
+            AtomicFile.write(disk, directory.resolve(FILE), UTF_8.encode(text + checksum(text) + "\n"));
+            // The directory may have been created or renamed by a process that was killed before it could do this.
+            disk.syncParent(directory);
         } catch (IOException e) {
             throw DiskErrors.of("cannot write to", directory, e);
-        }
-    }
-
-    private void sync(@Nullable Path directory) throws IOException {
-        if (directory != null && Files.isReadable(directory)) {
-            medium.sync(directory);
         }
     }
 
@@ -198,6 +189,6 @@ public final class DirectoryMarker {
     List<Path> content() {
         return Files.notExists(directory)
                 ? List.of()
-                : PartitionDirectory.list(directory, name -> !name.equals(FILE) && !name.equals(FRESH));
+                : PartitionDirectory.list(disk, directory, name -> !name.equals(FILE) && !name.equals(FRESH));
     }
 }

@@ -1,8 +1,8 @@
 package dev.mqttdq.store.disk;
 
-import dev.mqttdq.file.PrivateFiles;
+import dev.mqttdq.file.AtomicFile;
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.file.VersionedFile;
-import dev.mqttdq.file.WholeFile;
 import dev.mqttdq.store.Catalog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,18 +10,22 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** Stores each document as a file; its key is the path below one directory. */
 public final class DiskCatalog implements Catalog {
 
     private final Path root;
+    private final Disk disk;
 
     public DiskCatalog(Path root) {
+        this(root, Disk.REAL);
+    }
+
+    DiskCatalog(Path root, Disk disk) {
         this.root = root;
+        this.disk = disk;
     }
 
     @Override
@@ -35,7 +39,7 @@ public final class DiskCatalog implements Catalog {
         if (Files.notExists(directory)) {
             return List.of();
         }
-        return PartitionDirectory.list(directory, name -> true).stream()
+        return PartitionDirectory.list(disk, directory, name -> true).stream()
                 .map(file -> group + "/" + file.getFileName())
                 .toList();
     }
@@ -45,15 +49,11 @@ public final class DiskCatalog implements Catalog {
         Path file = root.resolve(key);
         try {
             switch (durability) {
-                case BEST_EFFORT -> writeInPlace(file, document, StandardOpenOption.WRITE);
-                case DURABLE -> {
-                    PrivateFiles.createDirectoryOf(file);
-                    WholeFile.replace(file, ByteBuffer.wrap(document), true, WholeFile::create);
-                    WholeFile.sync(file.resolveSibling("."));
-                }
+                case BEST_EFFORT -> writeInPlace(file, document, false);
+                case DURABLE -> AtomicFile.write(disk, file, ByteBuffer.wrap(document));
                 case WITH_BACKUPS -> {
-                    PrivateFiles.createDirectoryOf(file);
-                    new VersionedFile(file).replace(new String(document, StandardCharsets.UTF_8));
+                    disk.createParent(file);
+                    new VersionedFile(file, disk).replace(new String(document, StandardCharsets.UTF_8));
                 }
             }
         } catch (IOException e) {
@@ -65,19 +65,20 @@ public final class DiskCatalog implements Catalog {
     public void append(String key, byte[] more) {
         Path file = root.resolve(key);
         try {
-            writeInPlace(file, more, StandardOpenOption.APPEND);
+            writeInPlace(file, more, true);
         } catch (IOException e) {
             throw DiskErrors.of("cannot write", file, e);
         }
     }
 
     /** Truncates after writing, so that a killed process never leaves an emptied file. */
-    private static void writeInPlace(Path file, byte[] bytes, StandardOpenOption mode) throws IOException {
-        if (!Files.exists(file)) {
-            PrivateFiles.createDirectoryOf(file);
+    private void writeInPlace(Path file, byte[] bytes, boolean append) throws IOException {
+        boolean exists = Files.exists(file);
+        if (!exists) {
+            disk.createParent(file);
         }
-        try (FileChannel channel =
-                FileChannel.open(file, Set.of(StandardOpenOption.CREATE, mode), PrivateFiles.ofFile())) {
+        try (FileChannel channel = exists ? disk.open(file) : disk.create(file)) {
+            channel.position(append ? channel.size() : 0);
             ByteBuffer content = ByteBuffer.wrap(bytes);
             while (content.hasRemaining()) {
                 channel.write(content);
@@ -88,7 +89,8 @@ public final class DiskCatalog implements Catalog {
 
     @Override
     public void delete(String key) {
-        PartitionDirectory.delete(root.resolve(key));
+        Path file = root.resolve(key);
+        DiskErrors.run("cannot delete", file, () -> disk.delete(file));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.mqttdq.store.disk;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.BridgeLogs;
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.Engine;
@@ -20,11 +21,15 @@ public final class DiskEngine implements Engine {
 
     /** @throws StorageException if the data directory is unreadable or has a newer format */
     public DiskEngine(Configuration configuration, InstantSource clock) {
-        DirectoryMarker.openDataDirectory(configuration.dataDir());
+        this(configuration, clock, Disk.REAL);
+    }
+
+    DiskEngine(Configuration configuration, InstantSource clock, Disk disk) {
+        DirectoryMarker.openDataDirectory(configuration.dataDir(), disk);
         queues = configuration.messageQueuesDir();
-        logs = new DiskLogStore(clock);
-        catalog = new DiskCatalog(configuration.dataDir());
-        bridgeLogs = new BridgeDirectories(configuration.dataDir());
+        logs = new DiskLogStore(clock, disk);
+        catalog = new DiskCatalog(configuration.dataDir(), disk);
+        bridgeLogs = new BridgeDirectories(configuration.dataDir(), disk);
     }
 
     @Override

@@ -105,4 +105,18 @@ final class DiskErrors {
             return "another user";
         }
     }
+
+    @FunctionalInterface
+    interface Change {
+        void run() throws IOException;
+    }
+
+    /** Like {@link #wrapping}, without a result. */
+    static void run(String action, Path file, Change change) {
+        try {
+            change.run();
+        } catch (IOException e) {
+            throw of(action, file, e);
+        }
+    }
 }

@@ -58,7 +58,7 @@ final class DiskLog implements PartitionLog {
         recovery = new PartitionRecovery(directory, clock);
         settledStore = new SettledStore(directory);
         directory.mark().claim(any -> true);
-        lock = DirectoryLock.acquire(directory.path(), inUse);
+        lock = DirectoryLock.acquire(directory.path(), directory.disk(), inUse);
         try {
             SettledStore.State state = recovery.settled(settledStore);
             checkpointedEnd = state.endOffset();
@@ -215,7 +215,7 @@ final class DiskLog implements PartitionLog {
         }
         directory.requireRoom(sparse.rewrittenFileBytes(), true);
         Path file = directory.rewriting(sparse.from(), sparse.to());
-        try (SegmentWriter target = new SegmentWriter(file, directory.medium(), sparse.from(), clock.millis())) {
+        try (SegmentWriter target = new SegmentWriter(file, directory.disk(), sparse.from(), clock.millis())) {
             live.read(sparse.from(), sparse.to(), target::add);
             Segment rewritten = target.finish();
             // After a crash, the records that the new file omits must not look lost.

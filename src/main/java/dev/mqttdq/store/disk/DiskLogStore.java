@@ -1,6 +1,7 @@
 package dev.mqttdq.store.disk;
 
 import dev.mqttdq.config.MemoryBudget;
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.LogStore;
 import dev.mqttdq.store.PartitionLog;
@@ -17,18 +18,18 @@ import java.util.concurrent.Executor;
 public final class DiskLogStore implements LogStore {
 
     private final InstantSource clock;
-    private final Disk medium;
+    private final Disk disk;
     private final OpenFileBudget openFiles = new OpenFileBudget(MemoryBudget.OF_PROCESS.openSegments());
     private final Set<Path> inUse = ConcurrentHashMap.newKeySet();
 
     /** @param clock timestamps blocks and quarantined files */
     public DiskLogStore(InstantSource clock) {
-        this(clock, Disk.DISK);
+        this(clock, Disk.REAL);
     }
 
-    DiskLogStore(InstantSource clock, Disk medium) {
+    DiskLogStore(InstantSource clock, Disk disk) {
         this.clock = clock;
-        this.medium = medium;
+        this.disk = disk;
     }
 
     public static LogId id(Path directory) {
@@ -41,7 +42,7 @@ public final class DiskLogStore implements LogStore {
 
     @Override
     public PartitionLog open(LogId id, PartitionSettings settings, Executor owner) {
-        return new DiskLog(new PartitionDirectory(directory(id), medium), settings, clock, inUse, openFiles);
+        return new DiskLog(new PartitionDirectory(directory(id), disk), settings, clock, inUse, openFiles);
     }
 
     @Override
@@ -65,7 +66,7 @@ public final class DiskLogStore implements LogStore {
 
     @Override
     public void delete(LogId id) {
-        deletePartition(directory(id));
+        deletePartition(directory(id), disk);
     }
 
     /**
@@ -75,22 +76,22 @@ public final class DiskLogStore implements LogStore {
      * @throws StorageException of kind LOCKED where another process has it open or it is no partition, of kind NEWER where only a
      *     later version knows its files
      */
-    static void deletePartition(Path partition) {
-        PartitionDirectory directory = new PartitionDirectory(partition, Disk.DISK);
+    static void deletePartition(Path partition, Disk disk) {
+        PartitionDirectory directory = new PartitionDirectory(partition, disk);
         if (Files.notExists(partition)) {
             return;
         }
         directory.mark().requireNobodyElse();
-        try (DirectoryLock held = DirectoryLock.acquire(partition, ConcurrentHashMap.newKeySet())) {
+        try (DirectoryLock held = DirectoryLock.acquire(partition, disk, ConcurrentHashMap.newKeySet())) {
             // By name, so that the segments go before the record of what has ended in them.
-            directory.files().forEach(PartitionDirectory::delete);
+            directory.files().forEach(directory::delete);
         }
         directory.mark().remove();
     }
 
     /** Whether a directory is a partition by its mark, or by all that lies in it. */
-    static boolean isPartition(Path directory) {
-        PartitionDirectory files = new PartitionDirectory(directory, Disk.DISK);
+    static boolean isPartition(Path directory, Disk disk) {
+        PartitionDirectory files = new PartitionDirectory(directory, disk);
         return files.mark().isSet() || files.files().containsAll(files.mark().content());
     }
 }

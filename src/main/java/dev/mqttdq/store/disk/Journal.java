@@ -45,7 +45,7 @@ final class Journal {
     static Journal create(PartitionDirectory directory) {
         Path file = directory.journal();
         return DiskErrors.wrapping("cannot create", file, () -> {
-            Journal journal = new Journal(file, directory.medium().create(file));
+            Journal journal = new Journal(file, directory.disk().create(file));
             try {
                 // With zeros, not with a hole: what is written later takes no space and changes no metadata.
                 journal.write(ByteBuffer.allocate(FILE_BYTES), 0);

@@ -1,13 +1,13 @@
 package dev.mqttdq.store.disk;
 
-import dev.mqttdq.file.WholeFile;
+import dev.mqttdq.file.AtomicFile;
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,7 +15,6 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,10 +48,10 @@ final class PartitionDirectory {
     private static final String CORRUPT = ".corrupt-";
     private static final Pattern OWN =
             Pattern.compile(DirectoryLock.FILE + "|(" + Journal.FILE + "|" + SettledStore.FILE + "|" + SEGMENT + ")(\\"
-                    + WholeFile.FRESH + "|\\" + REWRITING + "|\\" + SALVAGED + "|\\" + CORRUPT + "[\\d-]+)?");
+                    + AtomicFile.TEMPORARY + "|\\" + REWRITING + "|\\" + SALVAGED + "|\\" + CORRUPT + "[\\d-]+)?");
 
     private final Path directory;
-    private final Disk medium;
+    private final Disk disk;
 
     /**
      * A segment by its name.
@@ -74,13 +73,13 @@ final class PartitionDirectory {
         }
     }
 
-    PartitionDirectory(Path directory, Disk medium) {
+    PartitionDirectory(Path directory, Disk disk) {
         this.directory = directory;
-        this.medium = medium;
+        this.disk = disk;
     }
 
     DirectoryMarker mark() {
-        return new DirectoryMarker(directory, "a partition", medium);
+        return new DirectoryMarker(directory, "a partition", disk);
     }
 
     /** All files but the mark, by name. */
@@ -92,8 +91,8 @@ final class PartitionDirectory {
         return directory;
     }
 
-    Disk medium() {
-        return medium;
+    Disk disk() {
+        return disk;
     }
 
     Path journal() {
@@ -123,7 +122,7 @@ final class PartitionDirectory {
      */
     NavigableMap<Long, SegmentFile> segments() {
         finishSalvages();
-        list(name -> name.endsWith(REWRITING)).forEach(PartitionDirectory::delete);
+        list(name -> name.endsWith(REWRITING)).forEach(this::delete);
         NavigableMap<Long, SegmentFile> segments = new TreeMap<>();
         long coveredTo = 0;
         // Each before those whose place it has taken: by first offset, and of the same one the widest first.
@@ -173,7 +172,7 @@ final class PartitionDirectory {
     /** Makes new, renamed and deleted files outlive a power failure. */
     void sync() {
         try {
-            medium.sync(directory);
+            disk.sync(directory);
         } catch (IOException e) {
             throw DiskErrors.of("cannot sync", directory, e);
         }
@@ -190,7 +189,7 @@ final class PartitionDirectory {
                 .ifPresent(files::add);
         for (Path file : files) {
             try {
-                medium.force(file);
+                disk.force(file);
             } catch (IOException e) {
                 throw DiskErrors.of("cannot sync", file, e);
             }
@@ -206,28 +205,27 @@ final class PartitionDirectory {
      * @param compacting whether that frees more than it takes, and so may use half of the reserve
      */
     long room(boolean compacting) {
-        long reserve = medium.reserveBytes(directory);
-        return medium.usableBytes(directory) - (compacting ? reserve / 2 : reserve);
+        long reserve = disk.reserveBytes(directory);
+        return disk.usableBytes(directory) - (compacting ? reserve / 2 : reserve);
     }
 
     /** @throws StorageException of kind FULL where there is no {@link #room} for so many bytes */
     void requireRoom(long bytes, boolean compacting) {
         // Asked for each group, and one question to the disk is enough where there is plenty.
-        if (medium.usableBytes(directory) - Disk.RESERVE_BYTES < bytes && room(compacting) < bytes) {
+        if (disk.usableBytes(directory) - Disk.RESERVE_BYTES < bytes && room(compacting) < bytes) {
             throw new StorageException(
                     Kind.FULL,
-                    "the disk of " + directory + " is full: " + medium.usableBytes(directory)
-                            + " bytes are left, of which " + medium.reserveBytes(directory) + " are a reserve");
+                    "the disk of " + directory + " is full: " + disk.usableBytes(directory)
+                            + " bytes are left, of which " + disk.reserveBytes(directory) + " are a reserve");
         }
     }
 
-    static void delete(Path file) {
-        DiskErrors.wrapping("cannot delete", file, () -> Files.deleteIfExists(file));
+    void delete(Path file) {
+        DiskErrors.run("cannot delete", file, () -> disk.delete(file));
     }
 
-    /** Renames a file, in the place of any other of that name. */
-    static void move(Path file, Path target) {
-        DiskErrors.wrapping("cannot rename", file, () -> Files.move(file, target, StandardCopyOption.ATOMIC_MOVE));
+    private void move(Path file, Path target) {
+        DiskErrors.run("cannot rename", file, () -> disk.move(file, target));
     }
 
     /** All that a file holds; null where there is none. */
@@ -250,17 +248,13 @@ final class PartitionDirectory {
     }
 
     private List<Path> list(Predicate<String> wanted) {
-        return list(directory, wanted);
+        return list(disk, directory, wanted);
     }
 
-    /** By name. */
-    static List<Path> list(Path directory, Predicate<String> wanted) {
-        return DiskErrors.wrapping("cannot list", directory, () -> {
-            try (Stream<Path> all = Files.list(directory)) {
-                return all.filter(file -> wanted.test(file.getFileName().toString()))
-                        .sorted()
-                        .toList();
-            }
-        });
+    /** Sorted by name. */
+    static List<Path> list(Disk disk, Path directory, Predicate<String> wanted) {
+        return DiskErrors.wrapping("cannot list", directory, () -> disk.list(directory)).stream()
+                .filter(file -> wanted.test(file.getFileName().toString()))
+                .toList();
     }
 }

@@ -179,7 +179,7 @@ final class PartitionRecovery {
 
     private @Nullable Segment openOrNull(SegmentFile named, long limit) {
         try {
-            Segment segment = Segment.open(named.path(), directory.medium(), named.firstOffset());
+            Segment segment = Segment.open(named.path(), directory.disk(), named.firstOffset());
             segment.cutAt(limit);
             return segment;
         } catch (StorageException e) {
@@ -232,7 +232,7 @@ final class PartitionRecovery {
             return replace(file, saved);
         }
         if (saved == null) {
-            PartitionDirectory.delete(file);
+            directory.delete(file);
         } else {
             LOG.warn("Recovered {} after an incomplete write", file);
             saved.moveTo(file);
@@ -247,9 +247,9 @@ final class PartitionRecovery {
 
     private @Nullable Segment salvage(Path file, long first, long limit) {
         Path saved = directory.salvaged(file);
-        try (SegmentWriter target = new SegmentWriter(saved, directory.medium(), first, clock.millis())) {
+        try (SegmentWriter target = new SegmentWriter(saved, directory.disk(), first, clock.millis())) {
             SegmentSalvage.copy(file, first, limit, journal, target);
-            return target.finish() == null ? null : Segment.open(saved, directory.medium(), first);
+            return target.finish() == null ? null : Segment.open(saved, directory.disk(), first);
         }
     }
 

@@ -1,11 +1,11 @@
 package dev.mqttdq.store.disk;
 
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.VersionedProperties;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -14,7 +14,6 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Which directories the partitions of one bridge lie in.
@@ -47,17 +46,21 @@ final class QueueLayout {
     private static final String ALL = PRESENT + "|" + SURPLUS + "|" + DEAD;
 
     private final Path directory;
+    private final Disk disk;
     private final DirectoryMarker mark;
 
     /** @param directory of the bridge, which has its name */
-    QueueLayout(Path directory) {
+    QueueLayout(Path directory, Disk disk) {
+        this.disk = disk;
         this.directory = directory;
-        this.mark = new DirectoryMarker(directory, "bridge " + directory.getFileName());
+        this.mark = new DirectoryMarker(directory, "bridge " + directory.getFileName(), disk);
     }
 
-    private static boolean isOwn(Path child) {
+    private boolean isOwn(Path child) {
         String name = child.getFileName().toString();
-        return Files.isDirectory(child) ? DiskLogStore.isPartition(child) && name.matches(ALL) : name.startsWith(FILE);
+        return Files.isDirectory(child)
+                ? DiskLogStore.isPartition(child, disk) && name.matches(ALL)
+                : name.startsWith(FILE);
     }
 
     /** Where the partition for dead letters lies, if there is one. */
@@ -73,11 +76,11 @@ final class QueueLayout {
      * @throws StorageException where something of it stays there
      */
     void adopt(Path former) {
-        QueueLayout old = new QueueLayout(former);
+        QueueLayout old = new QueueLayout(former, disk);
         try {
             if (Files.notExists(directory)) {
-                Files.createDirectories(directory.toAbsolutePath().getParent());
-                Files.move(former, directory, StandardCopyOption.ATOMIC_MOVE);
+                disk.createParent(directory);
+                disk.move(former, directory);
             }
             mark.takeOver(old.mark);
             if (old.exists()) {
@@ -102,14 +105,11 @@ final class QueueLayout {
             number--;
             for (Path partition : partitions) {
                 String index = partition.getFileName().toString().replaceFirst(".*-", "");
-                Files.move(
-                        partition,
-                        other.directory.resolve("surplus-" + number + "-" + index),
-                        StandardCopyOption.ATOMIC_MOVE);
+                disk.move(partition, other.directory.resolve("surplus-" + number + "-" + index));
             }
         }
         if (Files.exists(deadLetters()) && Files.notExists(other.deadLetters())) {
-            Files.move(deadLetters(), other.deadLetters(), StandardCopyOption.ATOMIC_MOVE);
+            disk.move(deadLetters(), other.deadLetters());
         }
         if (Files.notExists(deadLetters())) {
             purge();
@@ -125,7 +125,7 @@ final class QueueLayout {
         for (List<Path> partitions : generations) {
             for (Path partition : partitions) {
                 String name = "surplus-" + (number(partition, 1) + shift) + "-" + number(partition, 2);
-                Files.move(partition, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+                disk.move(partition, directory.resolve(name));
             }
         }
     }
@@ -174,7 +174,7 @@ final class QueueLayout {
         List<Path> present = children(PRESENT);
         for (Path partition : present) {
             Path target = directory.resolve("surplus-" + generation + "-" + partition.getFileName());
-            Files.move(partition, target, StandardCopyOption.ATOMIC_MOVE);
+            disk.move(partition, target);
         }
         return !present.isEmpty();
     }
@@ -209,7 +209,7 @@ final class QueueLayout {
     }
 
     private Properties read() {
-        return VersionedProperties.read(new DiskCatalog(directory), FILE, VERSION)
+        return VersionedProperties.read(new DiskCatalog(directory, disk), FILE, VERSION)
                 .properties();
     }
 
@@ -228,9 +228,11 @@ final class QueueLayout {
                     directory + " was not purged: it has no marker file of this bridge; check queue.base_dir");
         }
         try {
-            children(ALL).stream().filter(DiskLogStore::isPartition).forEach(DiskLogStore::deletePartition);
-            Files.deleteIfExists(directory.resolve(FILE + ".new"));
-            Files.deleteIfExists(directory.resolve(FILE));
+            children(ALL).stream()
+                    .filter(child -> DiskLogStore.isPartition(child, disk))
+                    .forEach(child -> DiskLogStore.deletePartition(child, disk));
+            disk.delete(directory.resolve(FILE + ".new"));
+            disk.delete(directory.resolve(FILE));
         } catch (IOException e) {
             throw DiskErrors.of("cannot purge", directory, e);
         }
@@ -242,17 +244,16 @@ final class QueueLayout {
     }
 
     private List<Path> children(String names) throws IOException {
-        try (Stream<Path> children = Files.list(directory)) {
-            return children.filter(child -> child.getFileName().toString().matches(names))
-                    .filter(Files::isDirectory)
-                    .toList();
-        }
+        return disk.list(directory).stream()
+                .filter(child -> child.getFileName().toString().matches(names))
+                .filter(Files::isDirectory)
+                .toList();
     }
 
     private void write(int partitions, int generation) {
         Properties layout = new Properties();
         layout.setProperty("partitions", Integer.toString(partitions));
         layout.setProperty("generation", Integer.toString(generation));
-        new VersionedProperties(VERSION, layout).write(new DiskCatalog(directory), FILE);
+        new VersionedProperties(VERSION, layout).write(new DiskCatalog(directory, disk), FILE);
     }
 }

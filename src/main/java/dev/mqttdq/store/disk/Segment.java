@@ -1,5 +1,6 @@
 package dev.mqttdq.store.disk;
 
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.Block;
 import dev.mqttdq.store.SettledOffsets;
 import dev.mqttdq.store.StorageException;
@@ -46,7 +47,7 @@ final class Segment {
     private static final int PAGE_CACHE_MEGABYTES = 1;
 
     private Path file;
-    private final Disk medium;
+    private final Disk disk;
     private final long firstOffset;
     private long startPosition;
     private long presentFrom;
@@ -61,9 +62,9 @@ final class Segment {
     /** All its records, where there is no file yet. */
     private @Nullable Block kept;
 
-    private Segment(Path file, Disk medium, long firstOffset, long startPosition) {
+    private Segment(Path file, Disk disk, long firstOffset, long startPosition) {
         this.file = file;
-        this.medium = medium;
+        this.disk = disk;
         this.firstOffset = firstOffset;
         this.startPosition = startPosition;
         this.presentFrom = firstOffset;
@@ -72,16 +73,16 @@ final class Segment {
     }
 
     /** A segment without a file, for records that only a {@link Journal} holds. */
-    static Segment of(Block first, Path journal, Disk medium) {
-        Segment segment = new Segment(journal, medium, first.firstOffset(), first.startPosition());
+    static Segment of(Block first, Path journal, Disk disk) {
+        Segment segment = new Segment(journal, disk, first.firstOffset(), first.startPosition());
         segment.keep(first);
         return segment;
     }
 
-    static Segment create(Path file, Disk medium, long firstOffset, long startPosition) {
+    static Segment create(Path file, Disk disk, long firstOffset, long startPosition) {
         // In the place of what an earlier attempt may have left; by itself, MVStore would let anybody read it.
-        PartitionDirectory.release(file, DiskErrors.wrapping("cannot create", file, () -> medium.create(file)));
-        Segment segment = new Segment(file, medium, firstOffset, startPosition);
+        PartitionDirectory.release(file, DiskErrors.wrapping("cannot create", file, () -> disk.create(file)));
+        Segment segment = new Segment(file, disk, firstOffset, startPosition);
         segment.writable = true;
         try {
             segment.map();
@@ -100,8 +101,8 @@ final class Segment {
      * @param firstOffset by its name
      * @throws StorageException of kind CORRUPT where it is no segment, or one of other offsets
      */
-    static Segment open(Path file, Disk medium, long firstOffset) {
-        Segment segment = new Segment(file, medium, firstOffset, 0);
+    static Segment open(Path file, Disk disk, long firstOffset) {
+        Segment segment = new Segment(file, disk, firstOffset, 0);
         segment.fileBytes = PartitionDirectory.size(file);
         try {
             if (segment.fileBytes > STORE_HEADER_BYTES) {
@@ -338,13 +339,13 @@ final class Segment {
     /** Gives the file another name, in the place of any other file of that name. */
     void moveTo(Path target) {
         close();
-        PartitionDirectory.move(file, target);
+        DiskErrors.run("cannot rename", file, () -> disk.move(file, target));
         file = target;
     }
 
     void delete() {
         close();
-        PartitionDirectory.delete(file);
+        DiskErrors.run("cannot delete", file, () -> disk.delete(file));
     }
 
     private void access(String what, Consumer<MVMap<Long, Block>> action) {
@@ -369,7 +370,7 @@ final class Segment {
 
     private MVStore openStore() {
         MVStore.Builder builder = new MVStore.Builder()
-                .fileName(medium.scheme() + file)
+                .fileName(disk.scheme() + file)
                 .autoCommitDisabled()
                 // 0: never commits by itself, however much is unsaved; a group is bounded
                 .autoCommitBufferSize(0)

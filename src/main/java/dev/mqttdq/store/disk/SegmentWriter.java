@@ -1,5 +1,6 @@
 package dev.mqttdq.store.disk;
 
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.Block;
 import dev.mqttdq.store.BlockBuilder;
 import dev.mqttdq.store.StoredRecord;
@@ -24,8 +25,8 @@ final class SegmentWriter implements AutoCloseable {
     private boolean finished;
 
     /** @param now the wall clock time, in milliseconds since the epoch */
-    SegmentWriter(Path file, Disk medium, long firstOffset, long now) {
-        this.target = Segment.create(file, medium, firstOffset, 0);
+    SegmentWriter(Path file, Disk disk, long firstOffset, long now) {
+        this.target = Segment.create(file, disk, firstOffset, 0);
         this.now = now;
         this.open = new BlockBuilder(firstOffset, 0);
     }

@@ -278,7 +278,7 @@ final class Segments {
 
     private Segment keep(Block longer) {
         if (kept == null) {
-            kept = Segment.of(longer, directory.journal(), directory.medium());
+            kept = Segment.of(longer, directory.journal(), directory.disk());
             add(kept);
         } else {
             kept.keep(longer);
@@ -307,7 +307,7 @@ final class Segments {
         if (tail == null) {
             long first = kept == null ? endOffset : kept.firstOffset();
             long position = kept == null ? 0 : kept.startPosition();
-            tail = Segment.create(directory.segment(first), directory.medium(), first, position);
+            tail = Segment.create(directory.segment(first), directory.disk(), first, position);
             if (sync) {
                 tail.sync();
                 directory.sync();
@@ -421,7 +421,7 @@ final class Segments {
         try {
             finishTail();
             closeJournal();
-            PartitionDirectory.delete(directory.journal());
+            directory.delete(directory.journal());
         } finally {
             closeJournal();
             segments.values().forEach(Segment::close);

@@ -1,6 +1,6 @@
 package dev.mqttdq.store.disk;
 
-import dev.mqttdq.file.WholeFile;
+import dev.mqttdq.file.AtomicFile;
 import dev.mqttdq.store.Block;
 import dev.mqttdq.store.SettledOffsets;
 import dev.mqttdq.store.StorageException;
@@ -155,14 +155,14 @@ final class SettledStore {
         close();
         ByteBuffer all =
                 ByteBuffer.allocate(Math.max(FILE_BYTES, state.limit())).put(0, state, 0, state.limit());
-        WholeFile.replace(file, all, sync, directory.medium()::create);
+        AtomicFile.replace(directory.disk(), file, all, sync);
         if (sync) {
             directory.sync();
         }
         fileBytes = all.capacity();
         position = state.limit();
         forced = sync;
-        channel = directory.medium().open(file);
+        channel = directory.disk().open(file);
     }
 
     private static ByteBuffer encode(SettledOffsets settled, long endOffset) {

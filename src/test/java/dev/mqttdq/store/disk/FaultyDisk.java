@@ -1,5 +1,6 @@
 package dev.mqttdq.store.disk;
 
+import dev.mqttdq.file.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -4,6 +4,7 @@ import static dev.mqttdq.store.QueueFixture.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.Block;
 import dev.mqttdq.store.DropReason;
@@ -101,7 +102,7 @@ class JournalTest {
     @Test
     void anEntryWithARecordOfAnEarlierOneInItIsNone() throws IOException {
         int count = COUNT / 2;
-        try (QueueFixture queue = openInNoTime(partition(), Disk.DISK)) {
+        try (QueueFixture queue = openInNoTime(partition(), Disk.REAL)) {
             append(queue, count);
             queue.whileItStandsStill(() -> QueueFixture.copy(partition(), crashed()));
         }
@@ -183,11 +184,11 @@ class JournalTest {
     }
 
     /** A partition that records nothing that has ended, since no time passes for it. */
-    private static QueueFixture openInNoTime(Path partition, Disk medium) {
+    private static QueueFixture openInNoTime(Path partition, Disk disk) {
         return QueueFixture.open(
                 partition,
                 QueueFixture.SETTINGS,
-                new PartitionQueues(new DiskLogStore(InstantSource.system(), medium), InstantSource.system(), () -> 0));
+                new PartitionQueues(new DiskLogStore(InstantSource.system(), disk), InstantSource.system(), () -> 0));
     }
 
     private static int entryBytes(byte[] journal) {

@@ -2,6 +2,7 @@ package dev.mqttdq.store.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.file.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,7 +76,7 @@ class QueueLayoutTest {
         prepareWithContent(1);
         layout().prepare(3);
         for (int partitions = 1; partitions <= 2; partitions++) {
-            new QueueLayout(former).prepare(partitions);
+            new QueueLayout(former, Disk.REAL).prepare(partitions);
             Files.writeString(Files.createDirectory(former.resolve("0")).resolve("content"), "former " + partitions);
         }
 
@@ -87,7 +88,7 @@ class QueueLayoutTest {
     }
 
     private QueueLayout layout() {
-        return new QueueLayout(directory);
+        return new QueueLayout(directory, Disk.REAL);
     }
 
     private void prepareWithContent(int partitions) throws IOException {

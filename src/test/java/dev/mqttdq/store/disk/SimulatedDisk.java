@@ -208,7 +208,7 @@ public final class SimulatedDisk {
     /** The files that were written through this disk, by name. */
     private Map<String, Inode> entries(Path directory) throws IOException {
         Map<String, Inode> entries = new TreeMap<>();
-        List<Path> files = PartitionDirectory.list(directory, name -> true);
+        List<Path> files = PartitionDirectory.list(disk, directory, name -> true);
         for (Path file : files) {
             Inode inode = inodes.get(key(file));
             if (inode != null) {

@@ -1,0 +1,109 @@
+package dev.mqttdq.file;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Every change to stored data goes through this seam, so that tests can fill the disk, break it or cut its power. Thread-safe. */
+public interface Disk {
+
+    Disk REAL = new Disk() {};
+
+    long RESERVE_BYTES = 16L * 1024 * 1024;
+
+    /** The prefix that selects MVStore's file system, with its colon. */
+    default String scheme() {
+        return "file:";
+    }
+
+    /** Opens an empty file for writing. A new file is readable by its owner only. */
+    default FileChannel create(Path file) throws IOException {
+        return FileChannel.open(
+                file,
+                Set.of(StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE),
+                PrivateFiles.ofFile());
+    }
+
+    /** Opens an existing file for writing. */
+    default FileChannel open(Path file) throws IOException {
+        return FileChannel.open(file, StandardOpenOption.WRITE);
+    }
+
+    /** Fsyncs a file that is not open, such as one that an earlier process wrote. */
+    default void force(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    /** Fsyncs a directory, so that its new, renamed and deleted entries survive a power failure. */
+    default void sync(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    /** Renames atomically, replacing any file of that name. */
+    default void move(Path source, Path target) throws IOException {
+        Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /** Deletes a file or an empty directory, if it exists. */
+    default void delete(Path path) throws IOException {
+        Files.deleteIfExists(path);
+    }
+
+    /** Sorted by name. */
+    default List<Path> list(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.sorted().toList();
+        }
+    }
+
+    /** Creates a private directory and its missing parents. Each is made durable, or a power failure could take all files below it. */
+    default void createDirectories(Path directory) throws IOException {
+        if (Files.isDirectory(directory)) {
+            return;
+        }
+        Path parent = directory.toAbsolutePath().getParent();
+        if (parent != null && Files.notExists(parent)) {
+            createDirectories(parent);
+        }
+        PrivateFiles.createDirectories(directory);
+        syncParent(directory);
+    }
+
+    /** Fsyncs the directory that holds this entry, unless the service may only pass through that directory. */
+    default void syncParent(Path entry) throws IOException {
+        Path parent = entry.toAbsolutePath().getParent();
+        if (parent != null && Files.isReadable(parent)) {
+            sync(parent);
+        }
+    }
+
+    /** Creates the directory that is to hold this file. */
+    default void createParent(Path file) throws IOException {
+        Path parent = file.toAbsolutePath().getParent();
+        if (parent != null) {
+            createDirectories(parent);
+        }
+    }
+
+    default long usableBytes(Path directory) {
+        return directory.toFile().getUsableSpace();
+    }
+
+    /**
+     * The space that storing leaves free for settlements and other programs: 16 MB, at most 1/32 of the volume, and none if its size
+     * is unknown.
+     */
+    default long reserveBytes(Path directory) {
+        return Math.min(RESERVE_BYTES, directory.toFile().getTotalSpace() / 32);
+    }
+}
