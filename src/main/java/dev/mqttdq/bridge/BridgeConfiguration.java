@@ -1,6 +1,6 @@
 package dev.mqttdq.bridge;
 
-import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
@@ -23,7 +23,7 @@ class BridgeConfiguration {
 
     @Bean
     BridgeManager bridgeManager(
-            ConfigurationService configurations,
+            ActiveConfiguration configurations,
             Engine engine,
             PartitionQueues queues,
             Flows flows,
@@ -46,7 +46,8 @@ class BridgeConfiguration {
                 new SourceSessions(
                         configurations::current,
                         bridge -> engine.ownership().isLocal(engine.bridgeLogs().root(bridge))),
-                task -> new Thread(task, "bridge-cleanup").start());
+                network.platform().newThreads("bridge-cleanup"),
+                InstantSource.system());
         return new BridgeManager(configurations, context, Times.DEFAULT);
     }
 

@@ -17,6 +17,8 @@ import java.util.function.LongSupplier;
  * @param sessions where sessions at the local broker are noted
  * @param mayPurge whether it is certain that what is not enabled is not to be
  * @param nanoTime a monotonic clock
+ * @param wallClock the time base of message ages, which ignores clock steps
+ * @param systemClock for the times that the status shows
  * @param network serves all connections
  * @param blockingTasks runs the rare work that must not block a loop
  */
@@ -32,4 +34,5 @@ record BridgeContext(
         Network network,
         RemoteLinks links,
         SourceSessions sources,
-        Executor blockingTasks) {}
+        Executor blockingTasks,
+        InstantSource systemClock) {}

@@ -4,8 +4,8 @@ import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
-import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
@@ -23,6 +23,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -45,13 +46,14 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private final BridgeContext context;
     private final OrphanDrains drains;
 
-    BridgeManager(ConfigurationService configurations, BridgeContext context, Times times) {
+    BridgeManager(ActiveConfiguration configurations, BridgeContext context, Times times) {
         super(
                 Kind.BRIDGE,
                 configurations,
                 context.sessions(),
                 context.engine().ownership(),
                 context.nanoTime(),
+                context.wallClock(),
                 context.network(),
                 times);
         this.context = context;
@@ -224,12 +226,14 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         long messages = 0;
         for (LogId log : context.engine().bridgeLogs().layout(root).all()) {
             if (context.engine().logs().exists(log)) {
-                try (PartitionQueue open = PartitionQueues.await(context.partitions()
+                CompletableFuture<PartitionQueue> opening = context.partitions()
                         .begin(
                                 log,
                                 new PartitionId(bridge + "-orphan", 0),
                                 PartitionSettings.UNLIMITED,
-                                new QueueCounters()))) {
+                                new QueueCounters());
+                context.network().platform().waiter().awaitCompletion(opening);
+                try (PartitionQueue open = PartitionQueues.await(opening)) {
                     messages += open.snapshot().messages();
                 }
             }

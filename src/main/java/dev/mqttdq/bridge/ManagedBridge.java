@@ -14,7 +14,6 @@ import dev.mqttdq.lifecycle.UnitState;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.Ownership;
 import dev.mqttdq.store.StorageException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -152,7 +151,10 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         BridgeSnapshot now = !ownership().isShared()
                 ? present()
                 : isOwned() ? present().ownedBy(configuration.nodeName()) : unowned();
-        return trend.look(now, context.engine().bridgeLogs().freeBytes(directory), Instant.now());
+        return trend.look(
+                now,
+                context.engine().bridgeLogs().freeBytes(directory),
+                context.systemClock().instant());
     }
 
     private BridgeSnapshot unowned() {

@@ -5,6 +5,7 @@ import dev.mqttdq.config.StorageSettings;
 import dev.mqttdq.config.StorageSettings.Keep;
 import dev.mqttdq.config.StorageSettings.Sync;
 import dev.mqttdq.egress.DeadLetters;
+import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.store.BridgeLogs;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.LogStore;
@@ -45,9 +46,11 @@ final class Partitions {
     private final DeadLetters deadLetters;
 
     private final LogStore logs;
+    private final Waiter waiter;
     private @Nullable RuntimeException failure;
 
-    private Partitions(LogStore logs, DeadLetters deadLetters) {
+    private Partitions(LogStore logs, Waiter waiter, DeadLetters deadLetters) {
+        this.waiter = waiter;
         this.logs = logs;
         this.deadLetters = deadLetters;
     }
@@ -82,6 +85,7 @@ final class Partitions {
         // Separate counters: the bridge has already counted a dead letter as dropped.
         Partitions partitions = new Partitions(
                 logs,
+                context.network().platform().waiter(),
                 new DeadLetters(
                         logs.exists(layout.deadLetters()),
                         settings.queue().deadLetterBytes(),
@@ -211,7 +215,7 @@ final class Partitions {
                 open = all().toList();
             }
             open.forEach(PartitionQueue::close);
-            deadLetters.close();
+            deadLetters.close(waiter);
         }
     }
 

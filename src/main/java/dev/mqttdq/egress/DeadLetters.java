@@ -1,5 +1,6 @@
 package dev.mqttdq.egress;
 
+import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.store.AppendListener;
@@ -146,15 +147,16 @@ public final class DeadLetters {
     }
 
     /** Closes the partition, also one that is still being opened; blocks. */
-    public void close() {
+    public void close(Waiter waiter) {
         CompletableFuture<PartitionQueue> begun;
         synchronized (this) {
             begun = queue;
         }
-        PartitionQueue open =
-                begun == null ? null : begun.exceptionally(refused -> null).join();
-        if (open != null) {
-            open.close();
+        if (begun != null) {
+            waiter.awaitCompletion(begun);
+            if (!begun.isCompletedExceptionally()) {
+                begun.join().close();
+            }
         }
     }
 }

@@ -2,15 +2,16 @@ package dev.mqttdq.lifecycle;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
-import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.ingress.SessionEnds;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.ParallelTasks;
+import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.SessionRuntime;
@@ -60,10 +61,12 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private static final Duration OPENING_PATIENCE = Duration.ofSeconds(5);
 
     private final Kind kind;
-    private final ConfigurationService configurations;
+    private final ActiveConfiguration configurations;
     private final LocalSessionNotes sessions;
     private final Ownership ownership;
     private final EventLoop loop;
+    private final Waiter waiter;
+    private final ParallelTasks parallel;
     private final SessionEnds ends;
     private final Handovers<M> handovers;
     private final AtomicBoolean settleRequested = new AtomicBoolean();
@@ -99,10 +102,11 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     protected LifecycleManager(
             Kind kind,
-            ConfigurationService configurations,
+            ActiveConfiguration configurations,
             LocalSessionNotes sessions,
             Ownership ownership,
             LongSupplier nanoTime,
+            InstantSource wallClock,
             Network network,
             Times times) {
         this.kind = kind;
@@ -110,8 +114,10 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         this.sessions = sessions;
         this.ownership = ownership;
         this.times = times;
-        loop = new EventLoop(kind.label() + "-manager", nanoTime);
-        ends = new SessionEnds(sessions, new SessionRuntime(loop, network, InstantSource.system()));
+        loop = network.platform().dedicatedLoop(kind.label() + "-manager", nanoTime);
+        waiter = network.platform().waiter();
+        parallel = network.platform().parallel(kind.label() + "-stop");
+        ends = new SessionEnds(sessions, new SessionRuntime(loop, network, wallClock));
         handovers = new Handovers<>(ownership, this::handOver, this::isEnding);
         sessions.unsubscribeOnlyIf(this::isAgreed);
         followed = configurations.current();
@@ -327,7 +333,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         end(all.values().stream().filter(Managed::mustStop).toList());
         List<M> unsettled =
                 all.values().stream().filter(one -> !one.isSettled()).toList();
-        ParallelTasks.await(unsettled.stream().map(this::open).toList(), OPENING_PATIENCE);
+        waiter.awaitAll(unsettled.stream().map(this::open).toList(), OPENING_PATIENCE);
         unsettled.forEach(this::startIfOpen);
         reportBegun();
         boolean settled =
@@ -430,7 +436,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         atOnce(ended.stream().filter(one -> ending.add(one.directory())).toList(), one -> {
             LogId directory = one.directory();
             try {
-                one.stop();
+                one.stop(waiter);
             } finally {
                 ending.remove(directory);
             }
@@ -444,7 +450,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     /** Does the same with some at the same time, for each may take some seconds. */
     protected final void atOnce(Collection<M> some, Consumer<M> action) {
-        ParallelTasks.forEach(some, action, kind.label() + "-stop", times.stop());
+        parallel.forEach(some, action, times.stop());
     }
 
     /** Runs a task soon on the manager's thread; does nothing before the start and after the end. */

@@ -4,6 +4,7 @@ import dev.mqttdq.ingress.IngressState;
 import dev.mqttdq.ingress.IngressState.Presence;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.loop.Lease;
+import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.StorageException;
@@ -219,10 +220,11 @@ public abstract class Managed<S, R extends Running> {
     }
 
     /** Ends it, also while its messages are being opened; they stay on disk. */
-    protected final void stop() {
+    final void stop(Waiter waiter) {
         CompletableFuture<S> opened = opening;
         opening = null;
         if (opened != null) {
+            waiter.awaitCompletion(opened);
             try {
                 close(opened.join());
             } catch (CompletionException e) {

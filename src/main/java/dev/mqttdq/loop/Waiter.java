@@ -1,6 +1,7 @@
 package dev.mqttdq.loop;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -17,4 +18,18 @@ public interface Waiter {
 
     /** Returns whether the future completed, normally or not, within the limit. */
     boolean await(CompletableFuture<?> future, Duration limit) throws InterruptedException;
+
+    /** Waits until all futures have completed, normally or not, or for the limit. An interrupt ends only the wait. */
+    default void awaitAll(Collection<? extends CompletableFuture<?>> futures, Duration limit) {
+        try {
+            await(CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new)), limit);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Waits without a limit until the future has completed, normally or not. */
+    default void awaitCompletion(CompletableFuture<?> future) {
+        future.handle((result, failure) -> true).join();
+    }
 }

@@ -11,12 +11,15 @@ import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +59,7 @@ public final class Network implements AutoCloseable {
         this.platform = platform;
     }
 
-    Platform platform() {
+    public Platform platform() {
         return platform;
     }
 
@@ -68,6 +71,14 @@ public final class Network implements AutoCloseable {
     /** What all may hold in memory of messages that come in and are not stored yet; of those that go out, as much again. */
     public HeapShare held() {
         return held;
+    }
+
+    /** Completes the future with null unless it has completed within the timeout. */
+    public <T> CompletableFuture<T> completeAfter(Duration timeout, CompletableFuture<T> future) {
+        Future<?> timer =
+                platform.nextIoThread().schedule(() -> future.complete(null), timeout.toNanos(), TimeUnit.NANOSECONDS);
+        var unused = future.whenComplete((result, failure) -> timer.cancel(false));
+        return future;
     }
 
     /** A loop for the source session of a bridge. */

@@ -20,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** Real threads and TCP sockets. The number of threads does not depend on the number of bridges. */
@@ -47,6 +48,16 @@ final class NioPlatform implements Platform {
     @Override
     public ScheduledExecutorService nextIngressThread() {
         return ingress.next();
+    }
+
+    @Override
+    public dev.mqttdq.loop.EventLoop dedicatedLoop(String name, LongSupplier nanoTime) {
+        return new dev.mqttdq.loop.EventLoop(name, nanoTime);
+    }
+
+    @Override
+    public Executor newThreads(String name) {
+        return task -> new Thread(task, name).start();
     }
 
     @Override

@@ -1,11 +1,13 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.loop.ParallelTasks;
 import dev.mqttdq.loop.Waiter;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** The threads, sockets and random source below a {@link Network}. A simulation replaces them. Thread-safe. */
@@ -16,6 +18,16 @@ public interface Platform extends AutoCloseable {
 
     /** A thread for a source session, which occasionally waits for the catalog. */
     ScheduledExecutorService nextIngressThread();
+
+    /** A loop with a thread of its own, whose tasks may block. */
+    dev.mqttdq.loop.EventLoop dedicatedLoop(String name, LongSupplier nanoTime);
+
+    /** Starts a thread with this name for each task. For rare work that may block for long. */
+    Executor newThreads(String name);
+
+    default ParallelTasks parallel(String threadName) {
+        return new ParallelTasks(newThreads(threadName), waiter());
+    }
 
     /** Runs tasks that block, such as DNS lookups. */
     Executor blockingTasks();

@@ -16,10 +16,10 @@ import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessage;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
-    static final long SUBSCRIBE_TIMEOUT_SECONDS = 10;
+    static final Duration SUBSCRIBE_TIMEOUT = Duration.ofSeconds(10);
 
     final QueueCounters counters = new QueueCounters();
     final Dispatcher.Counters dispatched = new Dispatcher.Counters();
@@ -132,7 +132,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         MessageQueue running = running();
         return running == null
                 ? CompletableFuture.completedFuture(null)
-                : running.subscribed().completeOnTimeout(null, SUBSCRIBE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                : context.network().completeAfter(SUBSCRIBE_TIMEOUT, running.subscribed());
     }
 
     QueueDefinition definition() {

@@ -351,7 +351,7 @@ final class MessageQueue implements Running {
             inbound.stop();
         } finally {
             store.close();
-            deadLetters.close();
+            deadLetters.close(context.network().platform().waiter());
             loop.close();
         }
     }

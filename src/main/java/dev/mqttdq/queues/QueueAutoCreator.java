@@ -9,7 +9,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,7 +52,8 @@ final class QueueAutoCreator {
         } else {
             var unused = context.instances().make(settings).thenRun(() -> created.complete(null));
         }
-        return created.completeOnTimeout(null, 2 * ManagedQueue.SUBSCRIBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        return context.network()
+                .completeAfter(ManagedQueue.SUBSCRIBE_TIMEOUT.multipliedBy(2), created)
                 .whenComplete((done, failure) -> pending.remove(name, created));
     }
 

@@ -1,7 +1,7 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;
@@ -19,13 +19,13 @@ import org.springframework.context.annotation.Bean;
 class QueueConfiguration {
 
     @Bean
-    QueueRegistry queueRegistry(ConfigurationService configurations, Catalog catalog) {
+    QueueRegistry queueRegistry(ActiveConfiguration configurations, Catalog catalog) {
         return QueueRegistry.open(catalog, configurations.current().queues());
     }
 
     @Bean
     QueueManager messageQueues(
-            ConfigurationService configurations,
+            ActiveConfiguration configurations,
             Engine engine,
             PartitionQueues partitions,
             Flows flows,

@@ -6,15 +6,14 @@ import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Options;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
-import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.KeptMessages;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.ParallelTasks;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.Instances.Destination;
 import dev.mqttdq.queues.Instances.Owner;
@@ -56,13 +55,14 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     private final QueuePlacement placement;
     private final QueueDrain drain;
 
-    QueueManager(ConfigurationService configurations, QueueContext context) {
+    QueueManager(ActiveConfiguration configurations, QueueContext context) {
         super(
                 Kind.QUEUE,
                 configurations,
                 context.sessions(),
                 context.stores().ownership(),
                 context.nanoTime(),
+                context.clock(),
                 context.network(),
                 Times.DEFAULT);
         this.context = context;
@@ -210,7 +210,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     private QueueView awaitSubscribed(String name) {
         ManagedQueue queue = queue(name);
-        queue.subscribed().join();
+        context.network().platform().waiter().awaitCompletion(queue.subscribed());
         return queue.view();
     }
 
@@ -341,7 +341,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     void quiesce() {
         CompletableFuture<?> answered = context.subscriptions().quiesce();
         rest(ManagedQueue::quiesce);
-        ParallelTasks.await(List.of(answered), MessageQueue.ANSWER_GRACE);
+        context.network().platform().waiter().awaitAll(List.of(answered), MessageQueue.ANSWER_GRACE);
     }
 
     @Override

@@ -33,7 +33,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 
 /**
@@ -112,10 +111,7 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
                 () -> settings,
                 null,
                 held,
-                new BackOff(
-                        Duration.ofSeconds(1),
-                        BackOff.STEADY,
-                        () -> ThreadLocalRandom.current().nextLong()),
+                new BackOff(Duration.ofSeconds(1), BackOff.STEADY, network.random()),
                 this,
                 this);
         loop.execute(session::start);

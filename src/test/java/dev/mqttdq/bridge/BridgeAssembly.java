@@ -52,7 +52,8 @@ public final class BridgeAssembly {
                 network,
                 new RemoteLinks(),
                 new SourceSessions(() -> this.configuration, bridge -> true),
-                blockingTasks);
+                blockingTasks,
+                clock);
     }
 
     /** @param join waits for a future */

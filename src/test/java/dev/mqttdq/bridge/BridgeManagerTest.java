@@ -8,6 +8,7 @@ import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.flow.RemoteLinks;
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.ingress.LocalSessionNotes;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
@@ -453,7 +454,8 @@ class BridgeManagerTest {
                 network,
                 new RemoteLinks(),
                 new SourceSessions(configurations::current, bridge -> true),
-                task -> new Thread(task).start());
+                task -> new Thread(task).start(),
+                InstantSource.system());
         manager = new BridgeManager(configurations, parts, new Times(RETRY, stopLimit));
     }
 
@@ -480,7 +482,7 @@ class BridgeManagerTest {
 
     /** In the first of two partitions. */
     private void storeMessages(int count, Path bridge) {
-        BridgeLogs.Layout layout = new BridgeDirectories(directory).prepare(DiskLogStore.id(bridge), 2);
+        BridgeLogs.Layout layout = new BridgeDirectories(directory, Disk.REAL).prepare(DiskLogStore.id(bridge), 2);
         PartitionSettings settings = new PartitionSettings(1 << 20, 1 << 20, false);
         try (PartitionQueue queue = PartitionQueues.await(
                 queues.begin(layout.current().get(0), new PartitionId("a", 0), settings, new QueueCounters(), false))) {

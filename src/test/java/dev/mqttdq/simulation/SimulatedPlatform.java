@@ -84,6 +84,16 @@ final class SimulatedPlatform implements Platform, StoreExecutor {
     }
 
     @Override
+    public dev.mqttdq.loop.EventLoop dedicatedLoop(String name, java.util.function.LongSupplier nanoTime) {
+        return new dev.mqttdq.loop.EventLoop(newLoop(), "thread", name, "loop", nanoTime, waiter());
+    }
+
+    @Override
+    public Executor newThreads(String name) {
+        return blockingTasks();
+    }
+
+    @Override
     public Executor blockingTasks() {
         return task -> blocking.execute(() -> {
             try {

@@ -67,7 +67,9 @@ final class SimulatedService implements Lease {
         bridges = new BridgeAssembly(
                 configuration,
                 new DiskOnly(
-                        logs, new BridgeDirectories(configuration.dataDir()), new DiskCatalog(configuration.dataDir())),
+                        logs,
+                        new BridgeDirectories(configuration.dataDir(), dev.mqttdq.file.Disk.REAL),
+                        new DiskCatalog(configuration.dataDir())),
                 new PartitionQueues(logs, scheduler.clock(), scheduler::nanoTime, () -> platform, Runnable::run),
                 new Flows(flows),
                 new Network(platform),

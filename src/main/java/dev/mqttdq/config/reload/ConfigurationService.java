@@ -41,7 +41,7 @@ import org.springframework.context.event.EventListener;
  * <p>Everything that changes the configuration happens on one thread, one after the other; reading is safe for all threads
  * and never waits.
  */
-public final class ConfigurationService implements AutoCloseable {
+public final class ConfigurationService implements ActiveConfiguration, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ConfigurationService.class);
     private static final Duration DEBOUNCE = Duration.ofMillis(200);
@@ -100,6 +100,7 @@ public final class ConfigurationService implements AutoCloseable {
         }
     }
 
+    @Override
     public Configuration current() {
         return state.configuration();
     }
@@ -108,15 +109,12 @@ public final class ConfigurationService implements AutoCloseable {
         return state;
     }
 
-    /**
-     * Whether all sources have been read since the start. Until then, what is not configured may only not be known yet:
-     * nothing may be given up for it.
-     */
+    @Override
     public boolean isComplete() {
         return complete.isDone();
     }
 
-    /** Runs a task when {@link #isComplete} and the listeners have followed; on any thread, at once where it is so. */
+    @Override
     public void whenComplete(Runnable task) {
         CompletableFuture<?> unused = complete.thenRun(task);
     }
@@ -127,7 +125,7 @@ public final class ConfigurationService implements AutoCloseable {
         }
     }
 
-    /** Tells a listener of every configuration that comes into force from now on. */
+    @Override
     public void addListener(ConfigurationListener listener) {
         listeners.add(listener);
     }

@@ -1,6 +1,6 @@
 package dev.mqttdq.store.kafka;
 
-import dev.mqttdq.loop.ParallelTasks;
+import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.store.StorageException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,7 +72,7 @@ final class BestEffortWriter implements AutoCloseable {
     void flush() {
         CompletableFuture<Void> round = Objects.requireNonNull(nextRound.get());
         worker.wake();
-        ParallelTasks.await(List.of(round), FLUSH_TIMEOUT);
+        Waiter.BLOCKING.awaitAll(List.of(round), FLUSH_TIMEOUT);
     }
 
     private void send() {

@@ -1,6 +1,6 @@
 package dev.mqttdq.store.kafka;
 
-import dev.mqttdq.loop.ParallelTasks;
+import dev.mqttdq.loop.Waiter;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -144,7 +144,7 @@ final class SlotGroup implements ConsumerRebalanceListener, AutoCloseable {
                 .toList();
         if (!released.isEmpty()) {
             context.changed().run();
-            ParallelTasks.await(released, RELEASE_TIMEOUT);
+            Waiter.BLOCKING.awaitAll(released, RELEASE_TIMEOUT);
             slots.forEach(this::drop);
             beforeHandover.run();
             log.info("Slots {}: handed over", slots);
