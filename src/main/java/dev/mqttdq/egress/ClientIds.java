@@ -7,9 +7,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client ids of a bridge's connectors: the prefix and the connector's index, between them 8 hex digits of the node name
- * where there are several instances. MQTT 3.1 allows 23 bytes (section 3.1 there): longer ones are cut and made unique by 8
- * hex digits of the whole. The same in every run.
+ * The client IDs of a bridge's connectors, stable across restarts: the prefix, in a cluster a hash of the node name, and the
+ * connector's index. MQTT 3.1 allows 23 bytes (section 3.1), so a longer ID is truncated and kept unique by a hash of its prefix.
  */
 final class ClientIds {
 
@@ -17,7 +16,7 @@ final class ClientIds {
 
     private ClientIds() {}
 
-    /** @param node this instance among several; null where it is alone */
+    /** @param node the name of this instance in a cluster; null otherwise */
     static String of(BridgeSettings settings, @Nullable String node, int index) {
         String prefix = settings.clientidPrefix() + (node == null ? "" : ClientIdHash.of(node) + "-");
         String id = prefix + index;

@@ -2,7 +2,6 @@ package dev.mqttdq.egress;
 
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.SslSettings.Verify;
-import dev.mqttdq.egress.Connector.Shared;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
@@ -35,7 +34,7 @@ public final class ConnectorPool {
 
     /**
      * @param partitions by index
-     * @param outbound where attempts to publish go; ends at a {@link RemotePublisher} under a {@link dev.mqttdq.egress.retry.RetryAdvice}
+     * @param outbound the start of the outbound flow, which ends at a {@link RemotePublisher} with a {@link dev.mqttdq.egress.retry.RetryAdvice}
      */
     public ConnectorPool(
             BridgeSettings settings,
@@ -46,7 +45,7 @@ public final class ConnectorPool {
         this.settings = settings;
         this.runtime = runtime;
         LongSupplier nanoTime = runtime.loop()::nanoTime;
-        Shared shared = new Shared(
+        ConnectorContext context = new ConnectorContext(
                 runtime,
                 outbound,
                 sending,
@@ -57,7 +56,7 @@ public final class ConnectorPool {
         RateLimit rateLimit = new RateLimit(settings.maxPublishRate());
         int size = settings.poolSize();
         connectors = IntStream.range(0, size)
-                .mapToObj(index -> new Connector(shared, index, settings, rateLimit, every(size, index, partitions)))
+                .mapToObj(index -> new Connector(context, index, settings, rateLimit, every(size, index, partitions)))
                 .toList();
     }
 
@@ -97,7 +96,7 @@ public final class ConnectorPool {
                 .execute(() -> connector.rotateCredentials(() -> runtime.loop().execute(done)));
     }
 
-    /** Publishes other partitions from now on; the present ones must be empty. */
+    /** Replaces the partitions. The current ones must be empty. */
     public void feedFrom(List<PartitionQueue> partitions) {
         for (int i = 0; i < connectors.size(); i++) {
             Connector connector = connectors.get(i);
@@ -106,18 +105,18 @@ public final class ConnectorPool {
         }
     }
 
-    /** Stops sending, or goes on; connections stay. */
+    /** Pauses or resumes sending. Connections stay open. */
     public void pause(boolean paused) {
         onEach(connector -> connector.pause(paused));
     }
 
-    /** New settings that differ only in what is read when sending. */
+    /** Applies settings that need no reconnect. */
     public void reconfigure(BridgeSettings settings) {
         RateLimit rateLimit = new RateLimit(settings.maxPublishRate());
         onEach(connector -> connector.reconfigure(settings, rateLimit));
     }
 
-    /** Sends no more, waits so long for what is in flight, then disconnects. */
+    /** Stops sending, waits up to {@code grace} for the messages in flight, then disconnects. */
     public void stop(Duration grace) throws InterruptedException {
         CompletableFuture<?>[] idle =
                 connectors.stream().map(ConnectorPool::quiesce).toArray(CompletableFuture[]::new);

@@ -4,24 +4,24 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.DropReason;
 
 /**
- * A message that the remote does not take, and why.
+ * An undeliverable message and the reason.
  *
- * @param attempts how often that was its own fault; 0 where it can never be sent
- * @param detail in words, as the remote or the network had it
- * @param givenUpAtMillis by the wall clock, in milliseconds since the epoch
+ * @param attempts the failures attributable to the message; 0 if it could not be sent at all
+ * @param detail the error text of the remote or the network
+ * @param givenUpAtMillis wall clock, in milliseconds since the epoch
  */
 public record DeadLetter(BridgeMessage message, DropReason reason, int attempts, String detail, long givenUpAtMillis) {
 
     private static final int FIELDS = 4;
 
-    /** What stands beside the message on disk, in the place of its key. */
-    String note() {
+    /** The metadata, in the form in which it is stored as the key of the message. */
+    String toKey() {
         return reason.label() + " " + attempts + " " + givenUpAtMillis + " " + detail;
     }
 
-    /** Reverses {@link #note}. */
-    static DeadLetter of(BridgeMessage message, String note) {
-        String[] fields = note.split(" ", FIELDS);
+    /** Reverses {@link #toKey}. */
+    static DeadLetter of(BridgeMessage message, String key) {
+        String[] fields = key.split(" ", FIELDS);
         return new DeadLetter(
                 message,
                 DropReason.ofLabel(fields[0]),

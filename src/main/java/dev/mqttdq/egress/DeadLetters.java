@@ -19,28 +19,27 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the remote of a bridge, or the consumers of a message queue, do not take, on disk until somebody sends it again or deletes
- * it, or newer ones need its room. As safe from a crash as what waits: a message is in one of both at any time, or in both for a
- * moment.
+ * The undeliverable messages of a bridge or message queue. They stay on disk until they are resent, deleted, or evicted by newer ones.
+ * They are as crash-safe as the backlog: a message is always in one of the two, and briefly in both.
  *
- * <p>Thread-safe. The partition for them is opened when there is the first one.
+ * <p>Thread-safe. The partition is opened with the first dead letter.
  */
 public final class DeadLetters {
 
     private final Function<PartitionSettings, CompletableFuture<PartitionQueue>> opener;
-    private long mostBytes;
+    private long maxBytes;
     private @Nullable CompletableFuture<PartitionQueue> queue;
     private volatile @Nullable String last;
 
     /**
      * @param stored whether the partition exists already
-     * @param mostBytes the oldest go beyond; 0 keeps none
-     * @param opener begins to open it
+     * @param maxBytes the size above which the oldest are dropped; 0 keeps none
+     * @param opener opens the partition asynchronously
      */
     public DeadLetters(
-            boolean stored, long mostBytes, Function<PartitionSettings, CompletableFuture<PartitionQueue>> opener) {
+            boolean stored, long maxBytes, Function<PartitionSettings, CompletableFuture<PartitionQueue>> opener) {
 
-        this.mostBytes = mostBytes;
+        this.maxBytes = maxBytes;
         this.opener = opener;
         if (stored) {
             open();
@@ -57,43 +56,43 @@ public final class DeadLetters {
     }
 
     private PartitionSettings settings() {
-        return PartitionSettings.ofQueue(false, true, new QueueLimits(Long.MAX_VALUE, mostBytes, Long.MAX_VALUE));
+        return PartitionSettings.ofQueue(false, true, new QueueLimits(Long.MAX_VALUE, maxBytes, Long.MAX_VALUE));
     }
 
-    /** What the remote did not take last, with the reason; null where all that was kept of it is sent again or deleted. */
+    /** The topic and reason of the latest dead letter; null if there was none, or all were resent or deleted. */
     public synchronized @Nullable String last() {
-        return mostBytes > 0 && count() == 0 ? null : last;
+        return maxBytes > 0 && count() == 0 ? null : last;
     }
 
-    /** @param whenKept run when it is on disk, or not to be kept; never where the service ends before */
-    public void keep(DeadLetter letter, Runnable whenKept) {
+    /** @param whenDone runs when it is on disk or will not be stored; never if the service stops first */
+    public void keep(DeadLetter letter, Runnable whenDone) {
         last = Printable.of(letter.message().topic()) + ": " + letter.reason().label() + ": " + letter.detail();
         synchronized (this) {
-            if (mostBytes == 0) {
-                whenKept.run();
+            if (maxBytes == 0) {
+                whenDone.run();
                 return;
             }
-            // Each behind the one before: a future that several wait for serves the last first.
-            queue = open().thenApply(kept -> {
-                append(letter, whenKept, kept);
-                return kept;
+            // Chained to keep the order: a future runs its dependents last in, first out.
+            queue = open().thenApply(partition -> {
+                append(letter, whenDone, partition);
+                return partition;
             });
         }
     }
 
-    private static void append(DeadLetter letter, Runnable whenKept, PartitionQueue kept) {
-        kept.append(letter.message(), letter.note(), new AppendListener() {
+    private static void append(DeadLetter letter, Runnable whenDone, PartitionQueue partition) {
+        partition.append(letter.message(), letter.toKey(), new AppendListener() {
 
             @Override
             public void stored() {
-                whenKept.run();
+                whenDone.run();
             }
 
             @Override
             public void failed(StorageException reason) {
-                // Where the service ends it finds the message where it was; one that is too large for the disk is lost.
+                // At shutdown the message stays in its queue. One that is too large for the disk is lost.
                 if (reason.kind() != StorageException.Kind.CLOSED) {
-                    whenKept.run();
+                    whenDone.run();
                 }
             }
         });
@@ -108,23 +107,23 @@ public final class DeadLetters {
         return queue == null || !queue.isDone() || queue.isCompletedExceptionally() ? null : queue.join();
     }
 
-    /** They themselves; {@link #letter} reads them. */
+    /** The stored dead letters; {@link #letter} decodes them. */
     public StoredMessages messages() {
         PartitionQueue open = opened();
         return new StoredMessages(open == null ? List.of() : List.of(open));
     }
 
-    /** What was noted about one of the {@link #messages}. */
+    /** Decodes one of the {@link #messages}. */
     public static DeadLetter letter(StoredMessage stored) {
         return DeadLetter.of(stored.message(), Objects.requireNonNull(stored.key()));
     }
 
     /**
-     * Has some sent again, behind all that waits; blocks until the disk has them there.
+     * Moves dead letters to the end of the backlog. Blocks until they are stored there.
      *
      * @param target the partition of a message
-     * @return how many
-     * @throws StorageException where a disk does not take or find them
+     * @return the number moved
+     * @throws StorageException if they cannot be written or deleted
      */
     public int resend(List<Found> found, @Nullable String key, Function<BridgeMessage, PartitionQueue> target) {
         List<CompletableFuture<Place>> moved = found.stream()
@@ -139,8 +138,8 @@ public final class DeadLetters {
         return stored.thenApply(done -> found.place());
     }
 
-    public synchronized void reconfigure(long mostBytes) {
-        this.mostBytes = mostBytes;
+    public synchronized void reconfigure(long maxBytes) {
+        this.maxBytes = maxBytes;
         if (queue != null) {
             var unused = queue.thenAccept(open -> open.reconfigure(settings()));
         }

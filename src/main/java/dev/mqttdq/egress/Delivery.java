@@ -13,84 +13,133 @@ import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.Assert;
 
-/** One attempt to publish a stored message on one connection. Belongs to the connector's loop. */
+/**
+ * One attempt to send one PUBLISH packet, which carries one or more stored messages of a partition. They share its outcome, and it has
+ * exactly one. Belongs to the connector's loop.
+ */
 final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteException> {
 
-    private final Connector connector;
+    /** Accounts for the deliveries in flight. */
+    interface Owner {
+
+        /** A QoS 0 delivery is written, and awaits only its confirmation. */
+        void qos0Written();
+
+        void leftLink(LinkShare.Sent sent, boolean acknowledged);
+
+        /** The delivery leaves the window; the retry advice decides on its messages next. */
+        void completed(Delivery delivery, @Nullable PublishFailure failure);
+
+        /** Runs a task at once, with the bridge's name in its log lines. */
+        void runWithLogContext(Runnable task);
+
+        RetryPolicy retryPolicy();
+
+        DeliveryOutcomes outcomes();
+    }
+
+    /** In this order, without skipping one. */
+    private enum State {
+        CREATED,
+        IN_FLIGHT,
+        /** The result is known. */
+        COMPLETED,
+        /** Its messages are settled, dead-lettered or due for a retry. */
+        RESOLVED
+    }
+
+    private final Owner owner;
     private final PartitionFeed feed;
-    private final StoredMessage stored;
+    /** Apart from the others, so that a single message needs no list. */
+    private final StoredMessage first;
+
+    private final List<StoredMessage> following;
     private final OutboundPublish publish;
-    private final AttemptHistory.Past past;
     private final LinkShare.Sent sent;
     private final PublishExchange exchange = new PublishExchange(this::transferred);
+    private final int number;
+    private final boolean interruptedBefore;
+    private State state = State.CREATED;
     private boolean onLink = true;
     private boolean writtenQos0;
-
-    /** Null once the attempt is complete. */
     private @Nullable BiConsumer<PublishAttempt, @Nullable PublishFailure> observer;
 
+    /** @param following the further messages that {@code publish} carries, in order */
     Delivery(
-            Connector connector,
+            Owner owner,
             PartitionFeed feed,
-            StoredMessage stored,
+            StoredMessage first,
+            List<StoredMessage> following,
             OutboundPublish publish,
-            AttemptHistory.Past past,
             LinkShare.Sent sent) {
-        this.connector = connector;
+        this.owner = owner;
         this.feed = feed;
-        this.stored = stored;
+        this.first = first;
+        this.following = following;
         this.publish = publish;
-        this.past = past;
         this.sent = sent;
+        int attempts = 0;
+        boolean interrupted = false;
+        for (int i = 0; i < size(); i++) {
+            AttemptHistory.Failures failures = feed.failures(message(i));
+            attempts = Math.max(attempts, failures.attempts());
+            interrupted |= failures.interrupted();
+        }
+        number = attempts + 1;
+        interruptedBefore = interrupted;
     }
 
-    PartitionFeed feed() {
-        return feed;
+    /** The number of messages. */
+    int size() {
+        return 1 + following.size();
     }
 
-    StoredMessage stored() {
-        return stored;
+    StoredMessage message(int index) {
+        return index == 0 ? first : following.get(index - 1);
     }
 
     OutboundPublish publish() {
         return publish;
     }
 
-    AttemptHistory.Past past() {
-        return past;
+    PublishExchange exchange() {
+        return exchange;
     }
 
     long sentAtNanos() {
         return sent.atNanos();
     }
 
-    /** A QoS 2 message has its PUBREC, or a QoS 0 message is written. */
-    private void transferred() {
-        if (observer != null && publish.qos() == Qos.AT_MOST_ONCE && !writtenQos0) {
-            writtenQos0 = true;
-            connector.qos0Written();
-        }
-        leaveLink(true);
+    /** Whether the previous attempt of any of its messages ended with a disconnect. */
+    boolean wasInterruptedBefore() {
+        return interruptedBefore;
     }
 
     boolean isWrittenQos0() {
         return writtenQos0;
     }
 
-    /** Frees the message's share of the link. QoS 0 gives no round-trip time, because its confirmation is delayed. */
+    /** A QoS 2 delivery has its PUBREC, or a QoS 0 delivery is written. */
+    private void transferred() {
+        if (state == State.IN_FLIGHT && publish.qos() == Qos.AT_MOST_ONCE && !writtenQos0) {
+            writtenQos0 = true;
+            owner.qos0Written();
+        }
+        leaveLink(true);
+    }
+
+    /** Frees its share of the link. QoS 0 gives no round-trip time, because its confirmation is delayed. */
     void leaveLink(boolean acknowledged) {
         if (onLink) {
             onLink = false;
-            connector.leftLink(sent, acknowledged && publish.qos() != Qos.AT_MOST_ONCE);
+            owner.leftLink(sent, acknowledged && publish.qos() != Qos.AT_MOST_ONCE);
         }
-    }
-
-    PublishExchange exchange() {
-        return exchange;
     }
 
     /** The connection's result callback. */
@@ -99,54 +148,75 @@ final class Delivery implements PublishAttempt, Consumer<@Nullable RemoteExcepti
         if (rejection == null) {
             complete(null);
         } else {
-            // Through the loop, which adds the bridge's name to log lines.
-            connector.loop().runNow(() -> complete(new PublishFailure(PublishFailure.Kind.REJECTED, rejection)));
+            owner.runWithLogContext(() -> complete(new PublishFailure(PublishFailure.Kind.REJECTED, rejection)));
         }
     }
 
+    /** Called again when a resumed session continues the delivery. */
     @Override
     public void onResult(BiConsumer<PublishAttempt, @Nullable PublishFailure> observer) {
+        Assert.state(state == State.CREATED || state == State.IN_FLIGHT, "a completed delivery is sent again");
+        state = State.IN_FLIGHT;
         this.observer = observer;
     }
 
+    /** A response that arrives after a disconnect has completed the delivery is ignored. */
     @Override
     public void complete(@Nullable PublishFailure failure) {
-        BiConsumer<PublishAttempt, @Nullable PublishFailure> once = observer;
-        if (once != null) {
-            observer = null;
-            connector.completed(this, failure);
-            once.accept(this, failure);
+        if (state == State.IN_FLIGHT && observer != null) {
+            state = State.COMPLETED;
+            owner.completed(this, failure);
+            observer.accept(this, failure);
         }
     }
 
+    /** That of the message with the most failed attempts. */
     @Override
     public int number() {
-        return past.attempts() + 1;
+        return number;
     }
 
     @Override
     public RetryPolicy policy() {
-        return connector.retryPolicy();
+        return owner.retryPolicy();
     }
 
     @Override
     public void settle() {
-        connector.outcomes().published(this);
+        resolve();
+        for (int i = 0; i < size(); i++) {
+            owner.outcomes().published(feed, message(i), number, sentAtNanos());
+        }
     }
 
     @Override
     public void retryAfter(Duration delay, RemoteException cause) {
-        connector.outcomes().retry(this, delay, cause);
+        resolve();
+        for (int i = 0; i < size(); i++) {
+            owner.outcomes().rejected(publish.topic(), number, cause);
+            feed.retryLater(message(i), delay);
+        }
     }
 
     @Override
     public void requeue(boolean countsAsAttempt) {
-        feed.recordFailure(stored, past.cut(countsAsAttempt));
+        resolve();
+        for (int i = 0; i < size(); i++) {
+            feed.interrupted(message(i), countsAsAttempt);
+        }
     }
 
     @Override
     public void deadLetter(DropReason reason, RemoteException cause) {
-        String hint = reason == DropReason.HUNG_UP ? PoisonDetector.hint(publish) : "";
-        connector.outcomes().drop(feed, stored, reason, number(), cause.getMessage() + hint);
+        resolve();
+        String detail = cause.getMessage() + (reason == DropReason.HUNG_UP ? PoisonDetector.hint(publish) : "");
+        for (int i = 0; i < size(); i++) {
+            owner.outcomes().drop(feed, message(i), reason, number, detail);
+        }
+    }
+
+    private void resolve() {
+        Assert.state(state == State.COMPLETED, "a delivery is resolved twice, or before its result");
+        state = State.RESOLVED;
     }
 }

@@ -14,19 +14,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Records what became of a connector's messages: in the store, the dead letters, the counters and the log. */
+/** Records the outcome of a connector's messages in the store, the dead letters, the counters and the log. Belongs to its loop. */
 final class DeliveryOutcomes {
 
     private static final Logger log = LoggerFactory.getLogger(DeliveryOutcomes.class);
 
     private final String bridge;
-    private final Connector.Shared shared;
+    private final ConnectorContext context;
     private final Consumer<StoredMessage> dropped;
     private @Nullable String rejection;
 
-    DeliveryOutcomes(String bridge, Connector.Shared shared, Consumer<StoredMessage> dropped) {
+    DeliveryOutcomes(String bridge, ConnectorContext context, Consumer<StoredMessage> dropped) {
         this.bridge = bridge;
-        this.shared = shared;
+        this.context = context;
         this.dropped = dropped;
     }
 
@@ -40,23 +40,23 @@ final class DeliveryOutcomes {
         rejection = null;
     }
 
-    void published(Delivery delivery) {
-        delivery.feed().settle(delivery.stored(), Settlement.PUBLISHED);
-        shared.sending()
+    void published(PartitionFeed feed, StoredMessage stored, int attempt, long sentAtNanos) {
+        feed.settle(stored, Settlement.PUBLISHED);
+        context.sending()
                 .publishLatency()
                 .accept(
-                        delivery.stored().message(),
-                        Duration.ofNanos(shared.runtime().loop().nanoTime() - delivery.sentAtNanos()));
-        if (delivery.number() > 1) {
+                        stored.message(),
+                        Duration.ofNanos(context.runtime().loop().nanoTime() - sentAtNanos));
+        if (attempt > 1) {
             rejection = null;
         }
     }
 
-    void retry(Delivery delivery, Duration delay, RemoteException cause) {
+    /** The remote has rejected a message, which will be retried. */
+    void rejected(String remoteTopic, int attempt, RemoteException cause) {
         countRetries(cause.reason(), 1);
-        String event = "a message for " + Printable.of(delivery.publish().topic()) + " was " + cause.getMessage();
-        int attempt = delivery.number();
-        shared.refusals()
+        String event = "a message for " + Printable.of(remoteTopic) + " was " + cause.getMessage();
+        context.refusals()
                 .warn(suppressed -> log.warn(
                         "{}: {} (attempt {}); retrying{}",
                         bridge,
@@ -67,12 +67,11 @@ final class DeliveryOutcomes {
         if (attempt > 1) {
             rejection = event;
         }
-        delivery.feed().retryLater(delivery, delay);
     }
 
     void countRetries(Reason reason, long messages) {
         if (messages > 0) {
-            shared.sending().retries().merge(reason.label(), messages, Long::sum);
+            context.sending().retries().merge(reason.label(), messages, Long::sum);
         }
     }
 
@@ -91,13 +90,13 @@ final class DeliveryOutcomes {
                     reason,
                     attempts,
                     detail,
-                    shared.runtime().wallClock().millis());
-            feed.setAside(
+                    context.runtime().wallClock().millis());
+            feed.settleAfter(
                     stored,
                     Settlement.dropped(reason),
-                    written -> shared.sending().deadLetters().keep(letter, written));
+                    written -> context.sending().deadLetters().keep(letter, written));
         }
-        shared.drops()
+        context.drops()
                 .warn(suppressed -> log.warn(
                         "mqtt_dq_publish_dropped: bridge={} topic={} bytes={} qos={} retain={} reason={}: {}{}",
                         bridge,

@@ -16,12 +16,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a stored message becomes on its way to the remote: template, QoS and retain as configured now, within the limits of
- * the present connection; or why it can never be sent.
+ * The packet for a stored message, or the reason why it can never be sent. Topic, QoS and retain flag follow the current settings,
+ * within the limits of the current connection.
  */
 sealed interface Outgoing {
 
-    /** @param lowered whether the remote takes it only with a lower QoS, or without the retain flag */
+    /** @param lowered whether the remote's limits required a lower QoS or no retain flag */
     record Send(OutboundPublish publish, boolean lowered) implements Outgoing {}
 
     record Impossible(DropReason reason, String detail) implements Outgoing {}

@@ -101,11 +101,11 @@ final class ParkedTopics {
 
     /** Whether any message waits for the remote rather than for its topic interval. */
     boolean isBehind() {
-        return fetched > 0 || !parked.values().stream().allMatch(Parked::isEarly);
+        return fetched > 0 || !parked.values().stream().allMatch(Parked::awaitsInterval);
     }
 
     void intervalChanged() {
-        List.copyOf(parked.values()).forEach(Parked::reconsider);
+        List.copyOf(parked.values()).forEach(Parked::intervalChanged);
     }
 
     /** The next message of a resumed topic, or null. */
@@ -129,7 +129,7 @@ final class ParkedTopics {
             }
             return true;
         }
-        long nanos = Math.max(attempts.wait(message.offset(), loop.nanoTime()), untilInterval(topic));
+        long nanos = Math.max(attempts.untilRetry(message.offset(), loop.nanoTime()), untilInterval(topic));
         if (nanos > 0) {
             park(message, Duration.ofNanos(nanos));
         }
@@ -139,7 +139,7 @@ final class ParkedTopics {
     void park(StoredMessage message, Duration delay) {
         int weight = message.message().weight();
         memory.release(weight);
-        parked.computeIfAbsent(message.message().topic(), Parked::new).refused(message.offset(), weight, delay);
+        parked.computeIfAbsent(message.message().topic(), Parked::new).parkFor(message.offset(), weight, delay);
     }
 
     void startInterval(String topic, long nowNanos) {
@@ -147,18 +147,18 @@ final class ParkedTopics {
     }
 
     void cancelInterval(String topic) {
-        intervals.notTaken(topic);
+        intervals.cancel(topic);
     }
 
     private long untilInterval(String topic) {
-        return intervals.wait(topic, settings.get().topicInterval(), loop.nanoTime());
+        return intervals.remaining(topic, settings.get().topicInterval(), loop.nanoTime());
     }
 
     /** A message no longer blocks its topic. */
-    void settled(StoredMessage message) {
+    void removed(StoredMessage message) {
         Parked blocked = parked.get(message.message().topic());
         if (blocked != null) {
-            blocked.passed(message.offset());
+            blocked.removed(message.offset());
         }
     }
 
@@ -175,7 +175,7 @@ final class ParkedTopics {
     }
 
     /**
-     * Frees the topics that have only deferred messages left, and has the store hand those out again. No poll may be open.
+     * Frees the topics that have only deferred messages left, and has the store dispatch those again. No poll may be open.
      *
      * @param readAhead loses the messages of these topics, which must follow the deferred ones
      */
@@ -215,16 +215,16 @@ final class ParkedTopics {
     private final class Parked {
 
         private final String topic;
-        /** The weight of each message that waits, by offset. */
+        /** The weight of each parked message, by offset. */
         private final TreeMap<Long, Integer> waiting = new TreeMap<>();
-        /** The same of this round: being fetched, ready or sent. */
-        private final Map<Long, Integer> out = new HashMap<>();
+        /** The same for the messages of this round, which are being fetched, ready or in flight. */
+        private final Map<Long, Integer> inRound = new HashMap<>();
 
-        private final int born = generation;
-        /** Until when nothing of the topic goes; null where something may. */
-        private @Nullable Future<?> rest;
-        /** Whether that is only because of the interval. */
-        private boolean early;
+        private final int createdIn = generation;
+        /** Ends the delay during which the topic is not sent; null if there is no delay. */
+        private @Nullable Future<?> timer;
+        /** Whether the delay is only for the topic interval. */
+        private boolean forInterval;
 
         /** All messages of the topic from this offset on are deferred. */
         private long deferredFrom = NOT_DEFERRED;
@@ -254,7 +254,7 @@ final class ParkedTopics {
         }
 
         private void defer(long offset) {
-            attempts.ended(offset);
+            attempts.forget(offset);
             queue.defer(offset);
         }
 
@@ -264,38 +264,38 @@ final class ParkedTopics {
                     && (latest || !settings.get().topicInterval().isZero())) {
                 long offset = waiting.pollFirstEntry().getKey();
                 parkedCount--;
-                attempts.ended(offset);
+                attempts.forget(offset);
                 queue.settle(offset, Settlement.dropped(latest ? DropReason.REPLACED : DropReason.TOPIC_INTERVAL));
             }
         }
 
-        void refused(long offset, int weight, Duration delay) {
+        void parkFor(long offset, int weight, Duration delay) {
             recallable.remove(this);
-            out.remove(offset);
+            inRound.remove(offset);
             add(offset, weight);
             endRound();
-            rest(delay);
+            delay(delay);
         }
 
-        private void rest(Duration delay) {
-            if (rest == null) {
-                rest = loop.schedule(delay, this::wakeUp);
-                early = untilInterval(topic) > 0;
+        private void delay(Duration delay) {
+            if (timer == null) {
+                timer = loop.schedule(delay, this::wakeUp);
+                forInterval = untilInterval(topic) > 0;
             }
         }
 
         private void wakeUp() {
-            rest = null;
+            timer = null;
             resume();
         }
 
-        boolean isEarly() {
-            return rest != null && early;
+        boolean awaitsInterval() {
+            return timer != null && forInterval;
         }
 
-        void reconsider() {
-            if (rest != null && early) {
-                rest.cancel(false);
+        void intervalChanged() {
+            if (timer != null && forInterval) {
+                timer.cancel(false);
                 wakeUp();
             }
         }
@@ -303,30 +303,30 @@ final class ParkedTopics {
         private void endRound() {
             round++;
             batch = 1;
-            out.keySet().removeAll(inflight);
-            if (out.isEmpty()) {
+            inRound.keySet().removeAll(inflight);
+            if (inRound.isEmpty()) {
                 return;
             }
-            out.forEach((offset, weight) -> {
+            inRound.forEach((offset, weight) -> {
                 fetched--;
                 memory.release(weight);
                 add(offset, weight);
             });
-            ready.removeIf(message -> out.containsKey(message.offset()));
-            out.clear();
+            ready.removeIf(message -> inRound.containsKey(message.offset()));
+            inRound.clear();
         }
 
-        /** A message of this topic is through: so may the others be. */
-        void passed(long offset) {
-            if (out.remove(offset) != null) {
+        /** A message of this topic has left the queue, so the following ones may be sent in batches. */
+        void removed(long offset) {
+            if (inRound.remove(offset) != null) {
                 batch = RESUMED_BATCH;
             }
             resume();
         }
 
-        /** Begins a round; the topic is free when none is left. */
+        /** Begins a round, or unparks the topic if no message is left. */
         private void resume() {
-            if (rest != null || born != generation || !out.isEmpty()) {
+            if (timer != null || createdIn != generation || !inRound.isEmpty()) {
                 return;
             }
             keepLast();
@@ -336,7 +336,7 @@ final class ParkedTopics {
             } else if (waiting.isEmpty()) {
                 parked.remove(topic);
             } else if (nanos > 0) {
-                rest(Duration.ofNanos(nanos));
+                delay(Duration.ofNanos(nanos));
             } else {
                 due.add(this);
                 fetchDue();
@@ -344,7 +344,7 @@ final class ParkedTopics {
         }
 
         void fetch() {
-            while (rest == null && out.size() < batch && !waiting.isEmpty() && memory.available() > 0) {
+            while (timer == null && inRound.size() < batch && !waiting.isEmpty() && memory.available() > 0) {
                 if (!memory.reserve(waiting.firstEntry().getValue())) {
                     due.add(this);
                     return;
@@ -354,22 +354,22 @@ final class ParkedTopics {
                 parkedCount--;
                 fetched++;
                 memory.add(first.getValue());
-                out.put(offset, first.getValue());
-                int asked = round;
-                queue.fetch(offset, messages -> loop.execute(() -> fetched(asked, offset, messages)));
+                inRound.put(offset, first.getValue());
+                int requested = round;
+                queue.fetch(offset, messages -> loop.execute(() -> fetched(requested, offset, messages)));
             }
         }
 
-        private void fetched(int asked, long offset, List<StoredMessage> messages) {
-            if (born != generation || asked != round) {
+        private void fetched(int requested, long offset, List<StoredMessage> messages) {
+            if (createdIn != generation || requested != round) {
                 return;
             }
             if (messages.isEmpty()) {
-                // It has ended meanwhile, and nobody else will say so.
+                // The store has dropped it in the meantime, and reports that in no other way.
                 fetched--;
-                memory.release(out.getOrDefault(offset, 0));
-                attempts.ended(offset);
-                passed(offset);
+                memory.release(inRound.getOrDefault(offset, 0));
+                attempts.forget(offset);
+                removed(offset);
             } else {
                 ready.addAll(messages);
             }

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.Assert;
 
 /**
  * Reads one partition ahead for a connector, and writes settlements back in batches. Messages come out in offset order, except those
@@ -91,7 +92,7 @@ final class PartitionFeed {
     }
 
     /** Applies a changed {@code topic_interval_ms}. */
-    void reconsider() {
+    void intervalChanged() {
         parked.intervalChanged();
     }
 
@@ -119,7 +120,7 @@ final class PartitionFeed {
         queue.poll(batch, room, messages -> loop.execute(() -> polled(requested, messages)));
     }
 
-    /** No poll may be open during a recall, or its answer could overtake the recalled messages of a topic. */
+    /** No poll may be open during a recall, or its result could overtake the recalled messages of a topic. */
     private void beginRecall() {
         recalling = true;
         int requested = generation;
@@ -159,7 +160,7 @@ final class PartitionFeed {
         StoredMessage message = parked.poll();
         if (message == null) {
             while ((message = readAhead.poll()) != null && parked.parkIfBlocked(message)) {
-                attempts.acquit(message.offset());
+                attempts.clearSuspect(message.offset());
             }
         }
         return message;
@@ -169,10 +170,10 @@ final class PartitionFeed {
     void skip(StoredMessage message) {
         skipped++;
         memory.release(weight(message));
-        attempts.acquit(message.offset());
+        attempts.clearSuspect(message.offset());
     }
 
-    AttemptHistory.Past past(StoredMessage message) {
+    AttemptHistory.Failures failures(StoredMessage message) {
         return attempts.of(message.offset());
     }
 
@@ -186,15 +187,19 @@ final class PartitionFeed {
     }
 
     /** Forgets suspects that the store has dropped in the meantime. */
-    void acquitIfEmpty() {
+    void clearSuspectsIfExhausted() {
         if (inflight.isEmpty() && isExhausted()) {
-            attempts.acquitAll();
+            attempts.clearSuspects();
         }
     }
 
     void sent(Delivery delivery) {
-        inflight.put(delivery.stored().offset(), delivery);
-        parked.startInterval(delivery.stored().message().topic(), loop.nanoTime());
+        for (int i = 0; i < delivery.size(); i++) {
+            StoredMessage message = delivery.message(i);
+            Delivery earlier = inflight.put(message.offset(), delivery);
+            Assert.state(earlier == null, "a message is in flight twice");
+            parked.startInterval(message.message().topic(), loop.nanoTime());
+        }
     }
 
     /** Settles a message; a published one with the next {@link #recordPublished}. */
@@ -210,8 +215,8 @@ final class PartitionFeed {
 
     private void forget(StoredMessage message) {
         inflight.remove(message.offset());
-        attempts.ended(message.offset());
-        parked.settled(message);
+        attempts.forget(message.offset());
+        parked.removed(message);
     }
 
     /**
@@ -219,7 +224,7 @@ final class PartitionFeed {
      *
      * @param write writes the dead letter, then runs its argument
      */
-    void setAside(StoredMessage message, Settlement settlement, Consumer<Runnable> write) {
+    void settleAfter(StoredMessage message, Settlement settlement, Consumer<Runnable> write) {
         deadLettering.put(message.offset(), weight(message));
         forget(message);
         write.accept(() -> loop.execute(() -> {
@@ -238,16 +243,20 @@ final class PartitionFeed {
     }
 
     /** Retries a rejected message after a delay, ahead of the later messages of its topic. */
-    void retryLater(Delivery delivery, Duration delay) {
-        StoredMessage message = delivery.stored();
+    void retryLater(StoredMessage message, Duration delay) {
         inflight.remove(message.offset());
-        recordFailure(message, delivery.past().refused(loop.nanoTime() + delay.toNanos()));
-        attempts.acquit(message.offset());
+        recordFailure(message, failures(message).afterRejection(loop.nanoTime() + delay.toNanos()));
+        attempts.clearSuspect(message.offset());
         parked.park(message, delay);
     }
 
-    void recordFailure(StoredMessage message, AttemptHistory.Past past) {
-        attempts.note(message.offset(), past);
+    /** The connection closed while the message was in flight. It is read again after the next {@link #rewind}. */
+    void interrupted(StoredMessage message, boolean countsAsAttempt) {
+        recordFailure(message, failures(message).afterInterruption(countsAsAttempt));
+    }
+
+    private void recordFailure(StoredMessage message, AttemptHistory.Failures failures) {
+        attempts.put(message.offset(), failures);
         parked.cancelInterval(message.message().topic());
     }
 

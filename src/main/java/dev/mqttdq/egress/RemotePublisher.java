@@ -8,16 +8,16 @@ import org.springframework.integration.handler.AbstractReplyProducingMessageHand
 import org.springframework.messaging.Message;
 
 /**
- * The end of a bridge's outbound flow: begins the deliveries that a message carries. Each hears of its outcome later, so this
- * neither waits nor replies.
+ * The end of a bridge's outbound flow, which starts a batch of deliveries. Their results are asynchronous, so it neither blocks nor
+ * replies.
  */
 public final class RemotePublisher extends AbstractReplyProducingMessageHandler {
 
     /**
-     * What a connector sends at one time, in this order; the payload of the messages in the outbound flow, so that what Spring
-     * Integration costs is shared by many.
+     * The payload of a message in the outbound flow: deliveries in the order of sending. A batch shares the overhead of Spring
+     * Integration.
      *
-     * @param alone whether it is a single one, to find out whether that is why connections ended
+     * @param alone whether it is one delivery that must be alone on the connection, to isolate a poison message
      */
     record Deliveries(PublishingConnection connection, boolean alone, List<Delivery> attempts)
             implements PublishAttempt.Batch {}

@@ -10,12 +10,12 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the connectors of a bridge tell and know of the rest of the service.
+ * The connectors' view of the rest of the service, for one bridge.
  *
- * @param retries how often messages were tried again, by {@link Reason#label}, where it was so
- * @param publishLatency given each message that the remote took, and the time from sending to acknowledgement
- * @param deadLetters where messages go that the remote does not take
- * @param node this instance among several; null where it is alone
+ * @param retries retry counts by {@link Reason#label}; a reason that never occurred is absent
+ * @param publishLatency receives each delivered message, and the time from sending to acknowledgement
+ * @param deadLetters receives undeliverable messages
+ * @param node the name of this instance in a cluster; null otherwise
  */
 public record SendingContext(
         ConcurrentMap<String, Long> retries,

@@ -1,4 +1,4 @@
-/** From the partitions to the remote: connectors, their pool, and what is sent again. */
+/** Publishing from the partitions to the remote: connectors, their pool, retries and dead letters. */
 @NullMarked
 package dev.mqttdq.egress;
 

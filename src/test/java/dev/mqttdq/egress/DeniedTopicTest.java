@@ -120,13 +120,13 @@ class DeniedTopicTest {
                         .join());
     }
 
-    @SuppressWarnings("NullAway") // A feed asks a delivery for its message and attempt only.
+    @SuppressWarnings("NullAway") // A feed asks a delivery only for its messages.
     private void sendAvailable() {
         for (StoredMessage message = feed.next(); message != null; message = feed.next()) {
-            Delivery delivery = new Delivery(null, feed, message, null, feed.past(message), null);
+            Delivery delivery = new Delivery(null, feed, message, List.of(), null, null);
             feed.sent(delivery);
             if (denied.contains(message.message().topic())) {
-                feed.retryLater(delivery, Duration.ofMillis(20));
+                feed.retryLater(message, Duration.ofMillis(20));
             } else {
                 delivered
                         .computeIfAbsent(message.message().topic(), topic -> new ArrayList<>())

@@ -272,7 +272,7 @@ class PartitionFeedTest {
                 .until(() -> onLoop(() -> {
                     feed.replenish(large);
                     for (StoredMessage message = feed.next(); message != null; message = feed.next()) {
-                        feed.retryLater(delivery(message), NEVER);
+                        feed.retryLater(message, NEVER);
                     }
                     return feed.isExhausted();
                 }));
@@ -306,10 +306,10 @@ class PartitionFeedTest {
                 }
                 for (Delivery delivery : List.copyOf(feed.inflight().values())) {
                     switch (random.nextInt(3)) {
-                        case 0 -> feed.settle(delivery.stored(), Settlement.PUBLISHED);
+                        case 0 -> feed.settle(delivery.message(0), Settlement.PUBLISHED);
                         case 1 -> {
-                            refused.add(delivery.stored().offset());
-                            feed.retryLater(delivery, Duration.ofMillis(random.nextInt(3)));
+                            refused.add(delivery.message(0).offset());
+                            feed.retryLater(delivery.message(0), Duration.ofMillis(random.nextInt(3)));
                         }
                         default -> {}
                     }
@@ -408,7 +408,8 @@ class PartitionFeedTest {
         take(4 - gone.size());
 
         for (StoredMessage message : sent.subList(0, 3)) {
-            assertThat(onLoop(() -> feed.past(message).attempts())).isEqualTo(gone.contains(message.offset()) ? 0 : 1);
+            assertThat(onLoop(() -> feed.failures(message).attempts()))
+                    .isEqualTo(gone.contains(message.offset()) ? 0 : 1);
         }
     }
 
@@ -422,7 +423,7 @@ class PartitionFeedTest {
         run(() -> {
             Delivery delivery = delivery(message);
             counted.sent(delivery);
-            counted.retryLater(delivery, Duration.ZERO);
+            counted.retryLater(delivery.message(0), Duration.ZERO);
         });
         await().until(counted::hasNext);
         StoredMessage again = onLoop(counted::next);
@@ -447,10 +448,10 @@ class PartitionFeedTest {
         assertThat(onLoop(feed::backlog)).isEqualTo(1);
         assertThat(onLoop(feed::isBehind)).isFalse();
 
-        run(feed::reconsider);
+        run(feed::intervalChanged);
         assertNothingToSend();
         now.addAndGet(NEVER.toNanos());
-        run(feed::reconsider);
+        run(feed::intervalChanged);
         assertThat(take(1)).containsExactly("4a");
         append("a");
         assertNothingToSend();
@@ -540,7 +541,7 @@ class PartitionFeedTest {
     }
 
     private void assertNothingToSend(int batch) {
-        // Once for what the loop has still to hear, once for what came of it.
+        // Once for the pending tasks of the loop, and once for the tasks that those add.
         for (int i = 0; i < 2; i++) {
             StoredMessage message = onLoop(() -> {
                 feed.replenish(batch);
@@ -557,11 +558,11 @@ class PartitionFeedTest {
     }
 
     private void refuse(String name, Duration delay) {
-        run(() -> feed.retryLater(inflight(name), delay));
+        run(() -> feed.retryLater(inflight(name).message(0), delay));
     }
 
     private int attempt(String name) {
-        return onLoop(() -> inflight(name).past().attempts() + 1);
+        return onLoop(() -> inflight(name).number());
     }
 
     private Delivery inflight(String name) {
@@ -581,16 +582,14 @@ class PartitionFeedTest {
         return message.offset() + message.message().topic();
     }
 
-    @SuppressWarnings("NullAway") // A feed asks a delivery for its message and attempt only.
+    @SuppressWarnings("NullAway") // A feed asks a delivery only for its messages.
     private Delivery delivery(StoredMessage message) {
-        return new Delivery(null, feed, message, null, feed.past(message), null);
+        return new Delivery(null, feed, message, List.of(), null, null);
     }
 
     /** As if each message had been alone when the connection ended. */
     private void loseConnection() {
-        feed.inflight()
-                .values()
-                .forEach(cut -> feed.recordFailure(cut.stored(), cut.past().cut(true)));
+        feed.inflight().values().forEach(delivery -> feed.interrupted(delivery.message(0), true));
         feed.rewind();
     }
 

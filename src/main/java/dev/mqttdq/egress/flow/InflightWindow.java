@@ -4,6 +4,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.OutboundPublish;
 import java.time.Duration;
+import org.springframework.util.Assert;
 
 /**
  * Limits the unacknowledged messages of one connector. A QoS 0 message takes room only until it is written, although it stays in
@@ -42,11 +43,13 @@ public final class InflightWindow {
     }
 
     public void add(OutboundPublish publish) {
+        Assert.state(hasRoom(), "the in-flight window is exceeded");
         messages++;
         qos2 += publish.qos() == Qos.EXACTLY_ONCE ? 1 : 0;
     }
 
     public void qos0Written() {
+        Assert.state(writtenQos0 < messages, "a written QoS 0 message is not in flight");
         writtenQos0++;
     }
 
@@ -57,6 +60,7 @@ public final class InflightWindow {
 
     /** @param written whether {@link #qos0Written} was called for it */
     public void remove(OutboundPublish publish, boolean written) {
+        Assert.state(messages > 0, "a message leaves an empty in-flight window");
         messages--;
         writtenQos0 -= written ? 1 : 0;
         completedInPeriod++;

@@ -6,43 +6,42 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * When a message of each topic last went out, for as long as {@code topic_interval_ms} wants to know it. Of more than 50,000 topics
- * the first are forgotten, whose next message may then go too early.
+ * When each topic was last published, for {@code topic_interval_ms}. Beyond 50,000 topics the oldest entries are evicted, and the next
+ * message of such a topic may be sent too early.
  *
- * <p>Belongs to the loop of the connector.
+ * <p>Belongs to the connector's loop.
  */
 public final class TopicIntervals {
 
-    private static final int MOST_TOPICS = 50_000;
+    private static final int MAX_TOPICS = 50_000;
 
     /** In the order of sending, on the loop's clock. */
     private final Map<String, Long> sentAt = new LinkedHashMap<>();
 
-    /** For how long no message of this topic is to go, in nanoseconds; nothing or less where one may now. */
-    public long wait(String topic, Duration interval, long now) {
+    /** Nanoseconds until the topic may be published again; zero or less if it may be now. */
+    public long remaining(String topic, Duration interval, long now) {
         Long sent = interval.isZero() ? null : sentAt.get(topic);
         return sent == null ? 0 : sent + interval.toNanos() - now;
     }
 
-    /** A message goes out. */
     public void sent(String topic, Duration interval, long now) {
         Iterator<Long> first = sentAt.values().iterator();
         while (first.hasNext()) {
             boolean isOver = now - first.next() >= interval.toNanos();
-            if (!isOver && sentAt.size() < MOST_TOPICS) {
+            if (!isOver && sentAt.size() < MAX_TOPICS) {
                 break;
             }
             first.remove();
         }
         if (!interval.isZero()) {
-            // Behind all others.
+            // Moves the topic to the end of the order.
             sentAt.remove(topic);
             sentAt.put(topic, now);
         }
     }
 
-    /** It did not arrive, as far as is known. */
-    public void notTaken(String topic) {
+    /** The last message of the topic is not known to have arrived, so it starts no interval. */
+    public void cancel(String topic) {
         sentAt.remove(topic);
     }
 }

@@ -11,12 +11,12 @@ import java.util.TreeSet;
  */
 public final class AttemptHistory {
 
-    private static final Past NONE = new Past(0, false, 0);
+    private static final Failures NONE = new Failures(0, false, 0);
 
     /** Brokers process in order, so a poison message is among the first unacknowledged ones. Each costs a round trip. */
     private static final int MAX_SUSPECTS = 32;
 
-    private final TreeMap<Long, Past> pasts = new TreeMap<>();
+    private final TreeMap<Long, Failures> byOffset = new TreeMap<>();
     private final TreeSet<Long> suspects = new TreeSet<>();
     private long readUpTo;
 
@@ -24,32 +24,32 @@ public final class AttemptHistory {
      * The history of one message.
      *
      * @param attempts failures attributable to it: it was rejected, or alone in flight when the connection closed
-     * @param cut whether it was in flight when a connection closed
+     * @param interrupted whether it was in flight when a connection closed
      * @param notBefore the earliest retry, on the loop's clock
      */
-    public record Past(int attempts, boolean cut, long notBefore) {
+    public record Failures(int attempts, boolean interrupted, long notBefore) {
 
-        public Past refused(long notBefore) {
-            return new Past(attempts + 1, false, notBefore);
+        public Failures afterRejection(long notBefore) {
+            return new Failures(attempts + 1, false, notBefore);
         }
 
-        public Past cut(boolean attributable) {
-            return new Past(attempts + (attributable ? 1 : 0), true, notBefore);
+        public Failures afterInterruption(boolean attributable) {
+            return new Failures(attempts + (attributable ? 1 : 0), true, notBefore);
         }
     }
 
-    public Past of(long offset) {
-        return pasts.getOrDefault(offset, NONE);
+    public Failures of(long offset) {
+        return byOffset.getOrDefault(offset, NONE);
     }
 
-    /** For how long this message is not to be tried, in nanoseconds; nothing or less where it may be now. */
-    public long wait(long offset, long now) {
-        Past past = pasts.get(offset);
-        return past == null ? 0 : past.notBefore - now;
+    /** Nanoseconds until the message may be retried; zero or less if it may be now. */
+    public long untilRetry(long offset, long now) {
+        Failures failures = byOffset.get(offset);
+        return failures == null ? 0 : failures.notBefore - now;
     }
 
-    public void note(long offset, Past past) {
-        pasts.put(offset, past);
+    public void put(long offset, Failures failures) {
+        byOffset.put(offset, failures);
     }
 
     public void suspect(long offset) {
@@ -63,37 +63,37 @@ public final class AttemptHistory {
         return !suspects.isEmpty();
     }
 
-    /** It is not the reason, or not to be sent now. */
-    public void acquit(long offset) {
+    /** The message did not cause the disconnect, or cannot be sent now. */
+    public void clearSuspect(long offset) {
         suspects.remove(offset);
     }
 
-    public void acquitAll() {
+    public void clearSuspects() {
         suspects.clear();
     }
 
-    /** Forgets a message that has ended. */
-    public void ended(long offset) {
-        pasts.remove(offset);
+    /** Forgets a message that is settled or deferred. */
+    public void forget(long offset) {
+        byOffset.remove(offset);
         suspects.remove(offset);
     }
 
-    /** Notes what the partition hands out, which is in order: what it passes over has ended. */
+    /** The partition dispatches in offset order, so the messages that it has skipped are settled, and are forgotten. */
     public void read(List<StoredMessage> messages) {
         for (StoredMessage message : messages) {
             if (message.offset() < readUpTo) {
                 // A recalled message, which says nothing about its neighbours.
                 continue;
             }
-            if (!pasts.isEmpty()) {
-                pasts.subMap(readUpTo, message.offset()).clear();
+            if (!byOffset.isEmpty()) {
+                byOffset.subMap(readUpTo, message.offset()).clear();
                 suspects.subSet(readUpTo, message.offset()).clear();
             }
             readUpTo = message.offset() + 1;
         }
     }
 
-    /** The partition hands all out again that has not ended. */
+    /** The partition dispatches all unsettled messages again. */
     public void rewound() {
         readUpTo = 0;
     }

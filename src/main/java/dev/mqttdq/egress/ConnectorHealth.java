@@ -1,0 +1,84 @@
+package dev.mqttdq.egress;
+
+import dev.mqttdq.mqtt.RemoteException;
+import dev.mqttdq.mqtt.TakeoverDetector;
+import org.jspecify.annotations.Nullable;
+
+/** Derives the status of a connector from its connects and disconnects. Belongs to the connector's loop. */
+final class ConnectorHealth {
+
+    private final int index;
+    private final TakeoverDetector takeovers;
+    private final PoisonIsolation isolation;
+    private final DeliveryOutcomes outcomes;
+    private @Nullable String connectionProblem = ConnectorSnapshot.NOT_YET;
+    private @Nullable String server;
+    private long connections;
+    /** Between the shared connection and its own, which is neither an outage nor a reconnect. */
+    private boolean moving;
+
+    ConnectorHealth(int index, String clientId, PoisonIsolation isolation, DeliveryOutcomes outcomes) {
+        this.index = index;
+        this.isolation = isolation;
+        this.outcomes = outcomes;
+        takeovers = new TakeoverDetector(clientId);
+    }
+
+    void connecting(String clientId) {
+        takeovers.setClientId(clientId);
+    }
+
+    void cannotConnect(String reason) {
+        connectionProblem = reason;
+    }
+
+    void beginMove() {
+        moving = true;
+    }
+
+    /** Returns whether this only completes a move, to the same server. */
+    boolean connected(String server, long now) {
+        boolean moved = moving && server.equals(this.server);
+        this.server = server;
+        takeovers.connected(now);
+        connectionProblem = null;
+        connections += moved ? 0 : 1;
+        moving = false;
+        return moved;
+    }
+
+    /** @param explained whether a published message may have caused the disconnect */
+    void disconnected(RemoteException reason, boolean explained, long now) {
+        connectionProblem = reason.getMessage();
+        moving = false;
+        takeovers.disconnected(reason, explained, now);
+    }
+
+    /** Explains repeated disconnects; null if there is no explanation. */
+    @Nullable
+    String diagnosis(long now) {
+        String conflict = takeovers.conflict(now);
+        return conflict != null ? conflict : isolation.problem();
+    }
+
+    @Nullable
+    String problem(long now) {
+        String diagnosis = diagnosis(now);
+        if (diagnosis == null) {
+            return connectionProblem != null ? connectionProblem : outcomes.rejection();
+        }
+        return connectionProblem == null ? diagnosis : connectionProblem + "; " + diagnosis;
+    }
+
+    ConnectorSnapshot snapshot(boolean hasConnection, long backlog, long inflight, long now) {
+        boolean connected = hasConnection || moving;
+        return new ConnectorSnapshot(
+                index,
+                connected ? ConnectorSnapshot.Status.CONNECTED : ConnectorSnapshot.Status.DISCONNECTED,
+                backlog,
+                inflight,
+                Math.max(0, connections - 1),
+                problem(now),
+                connected ? server : null);
+    }
+}

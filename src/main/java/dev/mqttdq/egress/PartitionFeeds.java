@@ -1,0 +1,92 @@
+package dev.mqttdq.egress;
+
+import dev.mqttdq.store.PartitionQueue;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The partitions of one connector, served round-robin. Belongs to the connector's loop. */
+final class PartitionFeeds {
+
+    private static final Comparator<Delivery> SEND_ORDER =
+            (one, other) -> Long.signum(one.sentAtNanos() - other.sentAtNanos());
+
+    private final Function<PartitionQueue, PartitionFeed> factory;
+    private List<PartitionFeed> feeds = List.of();
+    private int turn;
+
+    PartitionFeeds(List<PartitionQueue> partitions, Function<PartitionQueue, PartitionFeed> factory) {
+        this.factory = factory;
+        replace(partitions);
+    }
+
+    void replace(List<PartitionQueue> partitions) {
+        feeds.forEach(PartitionFeed::close);
+        feeds = partitions.stream().map(factory).toList();
+        turn = 0;
+    }
+
+    int size() {
+        return feeds.size();
+    }
+
+    PartitionFeed nextInTurn() {
+        PartitionFeed feed = feeds.get(turn);
+        turn = (turn + 1) % feeds.size();
+        return feed;
+    }
+
+    void forEach(Consumer<PartitionFeed> action) {
+        feeds.forEach(action);
+    }
+
+    boolean any(Predicate<PartitionFeed> test) {
+        for (PartitionFeed feed : feeds) {
+            if (test.test(feed)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    boolean isExhausted() {
+        return !any(feed -> !feed.isExhausted());
+    }
+
+    /** Messages read but not sent. */
+    long backlog() {
+        long backlog = 0;
+        for (PartitionFeed feed : feeds) {
+            backlog += feed.backlog();
+        }
+        return backlog;
+    }
+
+    long inflightMessages() {
+        long messages = 0;
+        for (PartitionFeed feed : feeds) {
+            messages += feed.inflight().size();
+        }
+        return messages;
+    }
+
+    /** In the order of sending. */
+    List<Delivery> inflight() {
+        return feeds.stream()
+                .flatMap(feed -> feed.inflight().values().stream())
+                .distinct()
+                .sorted(SEND_ORDER)
+                .toList();
+    }
+
+    @Nullable
+    Delivery oldestInflight() {
+        return feeds.stream()
+                .flatMap(feed -> feed.inflight().values().stream().limit(1))
+                .min(SEND_ORDER)
+                .orElse(null);
+    }
+}

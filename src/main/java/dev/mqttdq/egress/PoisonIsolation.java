@@ -1,0 +1,171 @@
+package dev.mqttdq.egress;
+
+import dev.mqttdq.egress.retry.PoisonDetector;
+import dev.mqttdq.egress.retry.PublishFailure;
+import dev.mqttdq.mqtt.IsolationTurns;
+import dev.mqttdq.mqtt.PublishingConnection;
+import dev.mqttdq.mqtt.RemoteException;
+import dev.mqttdq.store.StoredMessage;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Narrows repeated disconnects down to one message, by restricting what the {@link Sender} may send. Messages that were in flight
+ * together become suspects of their feed, and are sent one at a time. One that then fails alone starts a search of the {@link
+ * PoisonDetector}. Belongs to the connector's loop; times are monotonic nanoseconds.
+ */
+final class PoisonIsolation {
+
+    private final PartitionFeeds feeds;
+    private final PoisonDetector detector;
+    private final AtomicLong lastAcceptedOfBridge;
+    private long lastAccepted;
+
+    /** Where this connector has queued for its turn to search on a shared connection. */
+    private @Nullable IsolationTurns turns;
+
+    /** @param lastAcceptedOfBridge shared between connectors, because a message that any of them delivers serves as a control */
+    PoisonIsolation(PartitionFeeds feeds, AtomicLong lastAcceptedOfBridge, long now) {
+        this.feeds = feeds;
+        this.lastAcceptedOfBridge = lastAcceptedOfBridge;
+        detector = new PoisonDetector(now);
+        lastAccepted = now;
+    }
+
+    boolean isSearching() {
+        return detector.isSearching();
+    }
+
+    boolean hasSuspects() {
+        return feeds.any(PartitionFeed::hasSuspects);
+    }
+
+    /** Whether sending is restricted. */
+    boolean isActive() {
+        return isSearching() || hasSuspects();
+    }
+
+    /** For the status; null unless publishing has failed repeatedly. */
+    @Nullable
+    String problem() {
+        return detector.problem();
+    }
+
+    void connected(long now) {
+        detector.restartPass(now);
+    }
+
+    /** An outage explains the failures so far. A reconnect or session check of our own does not. */
+    void connectFailed(RemoteException reason, long now) {
+        if (!reason.isOwnReconnect() && !reason.isFailedSessionCheck()) {
+            detector.reset(now);
+        }
+    }
+
+    /** Offsets of the former partitions mean nothing in the new ones. */
+    void partitionsReplaced(long now) {
+        detector.reset(now);
+    }
+
+    void settingsChanged() {
+        detector.retryNow();
+    }
+
+    /**
+     * Decides how far the messages in flight are responsible for a disconnect. Only a message that was alone can be blamed. Of several,
+     * each is sent alone next time if the failure looks repeatable.
+     *
+     * @param proven whether the remote had responded to a message on the connection
+     * @param reconnectAfter receives the delay that replaces the connection back-off, if there is one
+     */
+    PublishFailure.Kind attribute(
+            RemoteException reason,
+            List<Delivery> inflight,
+            boolean proven,
+            Consumer<Duration> reconnectAfter,
+            long now) {
+        if (reason.isOwnReconnect()) {
+            return PublishFailure.Kind.INTERRUPTED;
+        }
+        if (reason.isBrokerFault()) {
+            detector.reset(now);
+        } else if (inflight.size() == 1 && inflight.get(0).size() == 1 && !reason.isOfOthers()) {
+            Delivery alone = inflight.get(0);
+            PublishFailure.Kind kind = detector.failedAlone(
+                    alone.message(0), alone.publish(), reason.isHangUp(), alone.sentAtNanos(), now);
+            reconnectAfter.accept(detector.reconnectDelay());
+            return kind;
+        } else {
+            detector.connectionLost(inflight.isEmpty(), now);
+            if (!proven || inflight.stream().anyMatch(Delivery::wasInterruptedBefore)) {
+                feeds.forEach(PartitionFeed::suspectInflight);
+            }
+        }
+        return PublishFailure.Kind.INTERRUPTED;
+    }
+
+    /** @param accepted false if the remote responded with an error */
+    void responded(Delivery delivery, boolean accepted, long now) {
+        if (accepted) {
+            lastAccepted = delivery.sentAtNanos();
+        }
+        for (int i = 0; i < delivery.size(); i++) {
+            detector.acknowledged(delivery.message(i), delivery.sentAtNanos(), now);
+        }
+    }
+
+    /** A message was dropped or dead-lettered. */
+    void removed(StoredMessage message) {
+        detector.removed(message);
+    }
+
+    /** Passes the latest acknowledgement on to the other connectors. Once per batch, because the value is contended. */
+    void shareLastAccepted() {
+        lastAcceptedOfBridge.accumulateAndGet(lastAccepted, (one, other) -> one - other > 0 ? one : other);
+    }
+
+    /** False while this connector searches, and another user of its connection is doing the same. */
+    boolean takeTurn(PublishingConnection connection, long now) {
+        if (isSearching()) {
+            turns = connection.isolationTurns();
+            if (turns != null && !turns.tryTake(this, now)) {
+                detector.restartPass(now);
+                return false;
+            }
+        } else if (turns != null) {
+            turns.leave(this);
+            turns = null;
+        }
+        return true;
+    }
+
+    /** Starts the next pass of the search if this one is complete. Call it while connected, with nothing in flight. */
+    void advance(long now) {
+        if (detector.advance(feeds.isExhausted(), lastAcceptedOfBridge.get(), now)) {
+            feeds.forEach(PartitionFeed::rewind);
+        }
+    }
+
+    /** Forgets the suspects that the store has dropped in the meantime. */
+    void forgetDroppedSuspects() {
+        feeds.forEach(PartitionFeed::clearSuspectsIfExhausted);
+    }
+
+    /** The number of deliveries that may be in flight. */
+    int window(long now) {
+        return Math.min(detector.window(now), hasSuspects() ? 1 : Integer.MAX_VALUE);
+    }
+
+    /** The feed's next message that the search admits, or null. Those before it stay on disk until the next pass. */
+    @Nullable
+    StoredMessage nextAdmitted(PartitionFeed feed) {
+        StoredMessage stored;
+        while ((stored = feed.next()) != null && !detector.admits(stored)) {
+            feed.skip(stored);
+        }
+        return stored;
+    }
+}
