@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is counted for one bridge as long as it is configured, over all its rebuilds. How long its messages take is measured as
- * histograms {@code mqtt_dq_enqueue_latency_seconds} and {@code mqtt_dq_publish_latency_seconds}, gone with {@link #remove}.
+ * The counters of one bridge, kept across rebuilds for as long as it is configured. They include the histograms {@code
+ * mqtt_dq_enqueue_latency_seconds} and {@code mqtt_dq_publish_latency_seconds}, which {@link #remove} unregisters.
  */
 final class BridgeCounters {
 
@@ -79,56 +79,55 @@ final class BridgeCounters {
         return queue;
     }
 
-    /** Looks out for a message, and no more for the one before. */
+    /** Tracks a test message, instead of the previous one. */
     void follow(TestMessage message) {
         followed = message;
     }
 
-    private void tell(
-            BridgeMessage message, Function<TestMessage, CompletableFuture<Duration>> place, Duration latency) {
+    private void completeIfFollowed(
+            BridgeMessage message, Function<TestMessage, CompletableFuture<Duration>> stage, Duration latency) {
         TestMessage test = followed;
         if (test != null && test.is(message)) {
-            place.apply(test).complete(latency);
+            stage.apply(test).complete(latency);
         }
     }
 
-    /** A message came to the disk after this time. */
+    /** A message was stored. */
     void enqueued(BridgeMessage message, Duration latency) {
         enqueue.record(latency);
-        tell(message, TestMessage::stored, latency);
+        completeIfFollowed(message, TestMessage::stored, latency);
     }
 
     private void published(BridgeMessage message, Duration latency) {
         publish.record(latency);
-        tell(message, TestMessage::taken, latency);
+        completeIfFollowed(message, TestMessage::taken, latency);
     }
 
-    /** What the connectors count with. */
     SendingContext sending(DeadLetters deadLetters, @Nullable String node, RemoteLinks links, SendGate gate) {
         return new SendingContext(retries, this::published, deadLetters, node, links, bytesSent, gate);
     }
 
-    /** Messages without an end, as far as is counted. */
+    /** The unsettled messages, according to the counters. */
     long queued() {
         return queue.enqueue() - queue.dequeue();
     }
 
-    /** So many messages are on disk, some of which may not have been known before. */
+    /** Counts those of the messages found on disk that were not counted yet. */
     void found(long onDisk) {
         queue.enqueued(Math.max(0, onDisk - queued()));
     }
 
-    /** All that was queued stays in a directory that the bridge has left. */
+    /** The backlog stays in a directory that the bridge no longer uses. */
     void leftBehind() {
         queue.settled(Settlement.dropped(DropReason.ORPHANED), queued());
     }
 
-    /** All that was queued was deleted on purpose. */
+    /** The backlog was deleted on purpose. */
     void purged() {
         queue.settled(Settlement.dropped(DropReason.PURGED), queued());
     }
 
-    /** What there is to know of the bridge, with what was counted. */
+    /** Combines the given state with the counters. */
     BridgeSnapshot snapshot(
             BridgeSettings settings,
             boolean paused,
@@ -178,7 +177,7 @@ final class BridgeCounters {
         losses.restart(nanoTime.getAsLong());
     }
 
-    /** The bridge is configured no longer. */
+    /** The bridge is no longer configured. */
     void remove() {
         registry.remove(enqueue);
         registry.remove(publish);

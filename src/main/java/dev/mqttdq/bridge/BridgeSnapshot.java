@@ -27,12 +27,12 @@ import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
 
 /**
- * All there is to know of a bridge at one moment: on one node, or on several, added up with {@link #plus}. This is what nodes
- * tell one another, and what REST, page, health and metrics show. A new component needs its line here, in {@link #plus} and
- * in {@link BridgeCounters#snapshot}; nodes that do not know it leave it out, and it is then 0, false, empty or null.
+ * The state of a bridge at one moment, on one node or summed over several with {@link #plus}. Nodes exchange it, and the REST API, web
+ * UI, health and metrics show it. A new component needs a line here, in {@link #plus} and in {@link BridgeCounters#snapshot}. Nodes of
+ * older releases omit it, and it is then 0, false, empty or null.
  *
- * <p>Only nodes tell one another those components from which {@link StatusRules} make the status. What is said here of the others
- * is also in the description of the API.
+ * <p>The components that only serve as input for {@link StatusRules} are sent to peers alone. The descriptions of the others are
+ * copied into the OpenAPI document.
  *
  * @param source The broker it is subscribed at: local, or the name of a remote
  * @param remote The broker it forwards to: the name of a remote, or local
@@ -51,8 +51,8 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param drainedAt Estimated time at which the backlog is delivered; null if it is empty or not shrinking
  * @param freeBytes Free bytes of the queue's volume; 0 if unknown
  * @param local the session at the source, in the worst state of any node
- * @param problem why no messages come in, or not as they should, or why the bridge does not run; null for nothing
- * @param stalled whether messages wait and none was acknowledged for {@link StatusRules#STALL_LIMIT}
+ * @param problem why messages are not received correctly, or why the bridge does not run; null if there is no problem
+ * @param stalled whether there is a backlog and no message was acknowledged for {@link StatusRules#STALL_LIMIT}
  * @param incomplete whether a node did not respond
  * @param warnings Conditions at the source broker that lose messages or weaken a guarantee, most severe first
  * @param sessionsLost How often the source broker no longer had the session on reconnect
@@ -160,7 +160,7 @@ public record BridgeSnapshot(
         return Collections.unmodifiableMap(byReason);
     }
 
-    /** Together with the same bridge of another node. Of one that is disabled there, only the counters matter. */
+    /** Adds the same bridge of another node. If it is disabled there, only its counters matter. */
     public BridgeSnapshot plus(BridgeSnapshot other) {
         return new BridgeSnapshot(
                 name,
@@ -225,18 +225,18 @@ public record BridgeSnapshot(
         return both.apply(one, other);
     }
 
-    /** The same with how long it has been so, and where that leads. */
+    /** A copy with the start of the current status and the forecasts. */
     BridgeSnapshot with(Instant since, @Nullable Instant fullAt, @Nullable Instant drainedAt, long freeBytes) {
-        return plus(nothing(name, since, fullAt, drainedAt, freeBytes, false));
+        return plus(neutral(name, since, fullAt, drainedAt, freeBytes, false));
     }
 
-    /** The part of a node that did not answer. */
+    /** The contribution of a node that did not respond. */
     public static BridgeSnapshot missing(String name) {
-        return nothing(name, null, null, null, 0, true);
+        return neutral(name, null, null, null, 0, true);
     }
 
-    /** What changes nothing else when it is added. */
-    private static BridgeSnapshot nothing(
+    /** Adding it changes only the given components. */
+    private static BridgeSnapshot neutral(
             String name,
             @Nullable Instant since,
             @Nullable Instant fullAt,
@@ -290,7 +290,7 @@ public record BridgeSnapshot(
                 .values());
     }
 
-    /** What is noted of those that are not disabled. */
+    /** History samples of the bridges that are enabled and have an owner. */
     public static List<History.Sample> samples(List<BridgeSnapshot> bridges) {
         return bridges.stream()
                 .filter(bridge -> bridge.enabled && !bridge.lacksOwner())
@@ -396,21 +396,21 @@ public record BridgeSnapshot(
         }
     }
 
-    /** The session at the source; a later one is worse. */
+    /** The state of the source session, from best to worst. */
     public enum Local {
-        /** Or the bridge is disabled and wants no messages. */
+        /** Also for a disabled bridge. */
         @JsonEnumDefaultValue
         SUBSCRIBED,
-        /** Takes no more messages, since this instance goes away. */
+        /** Accepts no new messages, because this instance is being removed. */
         DRAINING,
-        /** Connected, the subscription not yet answered. */
+        /** Connected, and waiting for SUBACK. */
         SUBSCRIBING,
-        /** The messages on disk are being opened; nothing is connected before. */
+        /** The partitions are being opened, which precedes connecting. */
         OPENING,
         DISCONNECTED,
-        /** The broker does not give us the subscription. */
+        /** The broker refuses the subscription. */
         REFUSED,
-        /** Messages come in that this bridge, or one that faces it, has forwarded before. */
+        /** It receives messages that this bridge, or one in the opposite direction, has already forwarded. */
         LOOPING
     }
 }

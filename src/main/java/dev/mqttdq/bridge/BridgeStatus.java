@@ -2,16 +2,16 @@ package dev.mqttdq.bridge;
 
 import dev.mqttdq.message.Labelled;
 
-/** How a bridge does, for the person who operates it. */
+/** The status of a bridge, as shown to operators. */
 public enum BridgeStatus implements Labelled {
-    /** Everything is connected and flows. */
+    /** Fully connected and delivering. */
     OK,
-    /** It works with less than all it should have. */
+    /** Running, but impaired. */
     PARTIAL,
     /** No connector reaches the remote; messages collect on disk. */
     DISCONNECTED,
-    /** Switched off in the configuration. */
+    /** Disabled in the configuration. */
     DISABLED,
-    /** It cannot do its work before somebody acts. */
+    /** It cannot work until an operator acts. */
     ERROR
 }

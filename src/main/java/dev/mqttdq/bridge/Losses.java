@@ -9,15 +9,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that a bridge loses messages, from its counters whenever somebody looks. So a loss is shown for some minutes from when it
- * could first be seen, however long ago it was. Thread-safe.
+ * Detects message loss by comparing a bridge's counters at each snapshot. A loss is therefore shown for some minutes from the first
+ * snapshot after it, however long ago it happened. Thread-safe.
  */
 final class Losses {
 
     static final Duration SHOWN = Duration.ofMinutes(5);
 
-    /** Where nothing was lost by the way, or somebody wanted it. */
-    private static final Set<DropReason> WANTED = EnumSet.of(
+    /** Drops that lose no message, or that a setting, a publisher or an operator asked for. */
+    private static final Set<DropReason> INTENDED = EnumSet.of(
             DropReason.EXPIRED,
             DropReason.PURGED,
             DropReason.ORPHANED,
@@ -29,10 +29,12 @@ final class Losses {
 
     private final QueueCounters counters;
     private long seen;
-    /** Since when messages are lost with less than {@link #SHOWN} between them, and how many had been before. */
+    /** The start of the current series of losses, whose gaps are shorter than {@link #SHOWN}. */
     private long since;
 
+    /** The number of losses before that series. */
     private long before;
+
     private long last;
     private @Nullable String reason;
 
@@ -46,17 +48,17 @@ final class Losses {
         reason = null;
     }
 
-    /** @return null where none was lost lately */
+    /** @return null if there was no recent loss */
     synchronized @Nullable Losing now(long nanoTime) {
         long lost = 0;
         long most = 0;
-        String mostOften = "";
+        String mostFrequent = "";
         for (DropReason one : DropReason.ofBridges()) {
-            long count = WANTED.contains(one) ? 0 : counters.drop(one);
+            long count = INTENDED.contains(one) ? 0 : counters.drop(one);
             lost += count;
             if (count > most) {
                 most = count;
-                mostOften = one.label();
+                mostFrequent = one.label();
             }
         }
         if (reason != null && nanoTime - last >= SHOWN.toNanos()) {
@@ -67,7 +69,7 @@ final class Losses {
                 since = nanoTime;
                 before = seen;
             }
-            reason = mostOften;
+            reason = mostFrequent;
             last = nanoTime;
             seen = lost;
         }

@@ -45,18 +45,18 @@ import org.springframework.stereotype.Component;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Says how this instance is, for sites where nobody can come and ask: a retained message at each broker of {@code notify.at}, when
- * the state of a bridge has changed and after each interval. When the instance ends, or its connection does, the broker says
- * that it is offline. Nothing of it goes through the queue of a bridge.
+ * Publishes the status of this instance, for sites that cannot be polled: a retained message at each broker of {@code notify.at}, on
+ * each change of a bridge's status and after each interval. When the instance stops or loses its connection, the status becomes
+ * offline. These messages bypass the queues of the bridges.
  */
 @Component
 final class StatusMessages implements SmartLifecycle, ConfigurationListener {
 
     private static final Logger log = LoggerFactory.getLogger(StatusMessages.class);
     private static final JsonMapper JSON = JsonMapper.shared();
-    private static final Duration LOOK = Duration.ofSeconds(1);
-    private static final Duration ANSWER = Duration.ofSeconds(30);
-    private static final Duration GOODBYE = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration ACK_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
     private final ConfigurationService configurations;
     private final BridgeOperations bridges;
@@ -115,14 +115,14 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
         return brokers;
     }
 
-    /** Who tells all brokers of one configuration. Its loop owns everything in it. */
+    /** Publishes to all brokers of one configuration. Its state belongs to its loop. */
     private final class Sender {
 
         private final Configuration configuration;
         private final EventLoop loop = new EventLoop("status-message", nanoTime);
         private final List<Recipient> recipients;
-        private List<String> told = List.of();
-        private long toldAt;
+        private List<String> lastStates = List.of();
+        private long publishedAt;
 
         Sender(Configuration configuration) {
             this.configuration = configuration;
@@ -132,25 +132,25 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
             if (!recipients.isEmpty()) {
                 loop.execute(() -> {
                     recipients.forEach(Recipient::start);
-                    look();
+                    poll();
                 });
             }
         }
 
-        private void look() {
+        private void poll() {
             List<BridgeSnapshot> now = bridges.bridges();
             List<String> states = now.stream()
                     .map(bridge -> bridge.name() + " " + bridge.status() + " " + bridge.statusReason())
                     .toList();
-            if (!states.equals(told)
-                    || loop.nanoTime() - toldAt
+            if (!states.equals(lastStates)
+                    || loop.nanoTime() - publishedAt
                             >= configuration.notifying().interval().toNanos()) {
-                told = states;
-                toldAt = loop.nanoTime();
+                lastStates = states;
+                publishedAt = loop.nanoTime();
                 byte[] message = online(now);
                 recipients.forEach(recipient -> recipient.send(message));
             }
-            loop.schedule(LOOK, this::look);
+            loop.schedule(POLL_INTERVAL, this::poll);
         }
 
         private byte[] online(List<BridgeSnapshot> now) {
@@ -183,10 +183,10 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
                 if (!recipients.isEmpty()) {
                     CountDownLatch finished = new CountDownLatch(recipients.size());
                     loop.execute(() -> recipients.forEach(recipient -> recipient.sendLast(next, finished::countDown)));
-                    if (!finished.await(GOODBYE.toNanos(), TimeUnit.NANOSECONDS)) {
-                        log.warn("The last status message was not acknowledged within {} s", GOODBYE.toSeconds());
+                    if (!finished.await(STOP_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+                        log.warn("The last status message was not acknowledged within {} s", STOP_TIMEOUT.toSeconds());
                     }
-                    loop.executeAndWait(() -> recipients.forEach(Recipient::stop), GOODBYE);
+                    loop.executeAndWait(() -> recipients.forEach(Recipient::stop), STOP_TIMEOUT);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -197,20 +197,20 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
     }
 
     private static Map<String, Object> bridge(BridgeSnapshot bridge) {
-        Map<String, Object> told = new LinkedHashMap<>();
-        told.put("name", bridge.name());
-        told.put("status", bridge.status().label());
-        told.put("reason", bridge.statusReason());
-        told.put("waiting", bridge.buffered() + bridge.backlog() + bridge.inflight());
-        told.put("disk_bytes", bridge.diskBytes());
-        told.put("oldest_age_ms", bridge.oldestAgeMs());
-        told.put("publish", bridge.publish());
-        told.put("drop", bridge.drop());
-        told.put("dead_letters", bridge.deadLetters());
-        return told;
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("name", bridge.name());
+        fields.put("status", bridge.status().label());
+        fields.put("reason", bridge.statusReason());
+        fields.put("waiting", bridge.buffered() + bridge.backlog() + bridge.inflight());
+        fields.put("disk_bytes", bridge.diskBytes());
+        fields.put("oldest_age_ms", bridge.oldestAgeMs());
+        fields.put("publish", bridge.publish());
+        fields.put("drop", bridge.drop());
+        fields.put("dead_letters", bridge.deadLetters());
+        return fields;
     }
 
-    /** One broker that is told, while it can be. */
+    /** One broker that receives status messages while it is connected. */
     private final class Recipient implements SessionListener<PublishingConnection> {
 
         private final Sender sender;
@@ -221,8 +221,8 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
         private final String topic;
         private final boolean retained;
         private @Nullable PublishingConnection connection;
-        /** Since when an answer is waited for; null where none is. */
-        private @Nullable Long asked;
+        /** Since when an acknowledgement is outstanding; null if none is. */
+        private @Nullable Long awaitingSince;
 
         private final @Nullable Will will;
         /** Whether the offline status was sent and is not acknowledged, so that the will has to stand in for it. */
@@ -279,7 +279,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
         @Override
         public void connected(PublishingConnection accepted, Connack connack) {
             connection = accepted;
-            asked = null;
+            awaitingSince = null;
             send(sender.online(bridges.bridges()));
         }
 
@@ -293,30 +293,30 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
         }
 
         void send(byte[] message) {
-            PublishingConnection present = connection;
-            if (present == null) {
+            PublishingConnection current = connection;
+            if (current == null) {
                 return;
             }
             long now = sender.loop.nanoTime();
-            if (asked != null && now - asked >= ANSWER.toNanos() && !present.isTransferring()) {
+            if (awaitingSince != null && now - awaitingSince >= ACK_TIMEOUT.toNanos() && !current.isTransferring()) {
                 session.renew(new RemoteException(Reason.TIMEOUT, "no acknowledgement of a status message"));
                 return;
             }
-            asked = asked == null ? Long.valueOf(now) : asked;
-            publish(present, message, () -> {});
+            awaitingSince = awaitingSince == null ? Long.valueOf(now) : awaitingSince;
+            publish(current, message, () -> {});
         }
 
-        private void publish(PublishingConnection present, byte[] message, Runnable onResponse) {
-            present.publish(
+        private void publish(PublishingConnection current, byte[] message, Runnable onResponse) {
+            current.publish(
                     new OutboundPublish(topic, message, Qos.AT_LEAST_ONCE, retained, MessageProperties.NONE),
                     refusal -> sender.loop.execute(() -> {
-                        answered(refusal);
+                        responded(refusal);
                         onResponse.run();
                     }));
         }
 
-        private void answered(@Nullable RemoteException refusal) {
-            asked = null;
+        private void responded(@Nullable RemoteException refusal) {
+            awaitingSince = null;
             if (refusal == null) {
                 session.proved();
             } else {
@@ -324,26 +324,26 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
             }
         }
 
-        private boolean isToldBy(Configuration next) {
-            BrokerSettings there = brokers(next).get(name);
-            return there != null
-                    && there.server().equals(broker.server())
+        private boolean isRecipientIn(Configuration next) {
+            BrokerSettings successor = brokers(next).get(name);
+            return successor != null
+                    && successor.server().equals(broker.server())
                     && next.notifying().topicOf(next.nodeName()).equals(topic);
         }
 
         /** Publishes the offline status, or clears the retained status if the next configuration no longer reports here. */
         void sendLast(@Nullable Configuration next, Runnable finished) {
-            PublishingConnection present = connection;
+            PublishingConnection current = connection;
             connection = null;
-            if (present == null) {
+            if (current == null) {
                 stop();
                 finished.run();
                 return;
             }
-            boolean offline = next == null || isToldBy(next);
+            boolean offline = next == null || isRecipientIn(next);
             needsWill = offline && will != null;
             ending = true;
-            publish(present, offline ? sender.offline() : new byte[0], () -> {
+            publish(current, offline ? sender.offline() : new byte[0], () -> {
                 needsWill = false;
                 finished.run();
             });

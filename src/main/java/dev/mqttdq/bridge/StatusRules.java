@@ -4,33 +4,43 @@ import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot.Status;
+import dev.mqttdq.egress.Problem;
+import dev.mqttdq.egress.Problem.Cause;
 import dev.mqttdq.egress.flow.Bottleneck;
-import dev.mqttdq.egress.retry.PoisonDetector;
 import dev.mqttdq.ingress.SourceWarning;
-import dev.mqttdq.mqtt.TakeoverDetector;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * From what is known of a bridge to how it does. Pure: the same snapshot always gives the same answer, and the status
- * is {@link BridgeStatus#OK} exactly when there is no reason.
+ * Derives the status of a bridge from its snapshot, as a pure function. The status is {@link BridgeStatus#OK} exactly if there is no
+ * reason. Problems are classified by their {@link Cause}, never by their text, which can contain topics.
  *
  * <p>The first finding that applies decides, in this order: disabled; workers missing, store broken or subscription
- * refused ({@code error}); no connector connected ({@code disconnected}); anything less than all ({@code partial}).
+ * refused ({@code error}); no connector connected ({@code disconnected}); any other impairment ({@code partial}).
  */
 public final class StatusRules {
 
     /** How long messages may wait without any acknowledgement before a bridge is no longer called ok. */
     public static final Duration STALL_LIMIT = Duration.ofSeconds(30);
 
+    /** The labels of the drop reasons whose messages are kept as dead letters. */
+    private static final Set<String> DEAD_LETTER_REASONS = Stream.of(
+                    DropReason.HUNG_UP,
+                    DropReason.RETRIES_EXHAUSTED,
+                    DropReason.INVALID_TOPIC,
+                    DropReason.PACKET_TOO_LARGE)
+            .map(DropReason::label)
+            .collect(Collectors.toUnmodifiableSet());
+
     private StatusRules() {}
 
-    /** What there is of the bridge. */
     static RuntimeState runtimeState(BridgeSnapshot bridge) {
         if (!bridge.enabled()) {
             return RuntimeState.PURGED;
@@ -39,27 +49,27 @@ public final class StatusRules {
         return sound && !workersMissing(bridge) ? RuntimeState.RUNNING : RuntimeState.DEGRADED;
     }
 
-    /** How the bridge does. */
     static BridgeStatus status(BridgeSnapshot bridge) {
         return finding(bridge).status;
     }
 
-    /** Why, in one sentence a person can act on, the standing error added; null when the status is ok. */
+    /** One sentence, followed by the current error; null if the status is ok. */
     static @Nullable String reason(BridgeSnapshot bridge) {
         Finding finding = finding(bridge);
-        String error = error(finding, bridge);
-        String sentence = naming(bridge.source(), finding.sentence);
-        return error == null || sentence == null ? sentence : sentence + ": " + error;
+        Problem error = error(finding, bridge);
+        String sentence = withSource(bridge.source(), finding.sentence);
+        return error == null || sentence == null ? sentence : sentence + ": " + error.text();
     }
 
-    /** A sentence about the broker that the bridge has its messages from. */
-    private static @Nullable String naming(@Nullable String source, @Nullable String sentence) {
-        return sentence == null || source == null || source.equals(BrokerSettings.LOCAL)
-                ? sentence
-                : sentence.replace("he local broker", "he source '" + source + "'");
+    /** Fills in the placeholder for the source broker. */
+    private static @Nullable String withSource(@Nullable String source, @Nullable String template) {
+        boolean local = source == null || source.equals(BrokerSettings.LOCAL);
+        return template == null
+                ? null
+                : template.replace("{source}", local ? "local broker" : "source '" + source + "'");
     }
 
-    /** What to do about it, in one sentence; null where there is nothing to do. */
+    /** The recommended action in one sentence; null if none is needed. */
     static @Nullable String advice(BridgeSnapshot bridge) {
         Finding finding = finding(bridge);
         if (bridge.owner() != null && (finding == Finding.STORE_BROKEN || finding == Finding.STORE_DAMAGED)) {
@@ -69,11 +79,11 @@ public final class StatusRules {
         if (finding == Finding.SOURCE_WARNING && warning != null) {
             return warning.advice();
         }
-        String error = error(finding, bridge);
-        if (error != null && error.contains(TakeoverDetector.MARKER)) {
+        Problem error = error(finding, bridge);
+        if (error != null && error.cause() == Cause.CLIENT_ID_CONFLICT) {
             return "Check the broker's log for this client ID, and give each site its own clientid_prefix";
         }
-        if (error != null && error.contains(PoisonDetector.MARKER)) {
+        if (error != null && error.cause() == Cause.POISON_SUSPECTED) {
             return "Check the remote's log, quota, ACL rules and message limits; queued messages stay on disk";
         }
         if (finding == Finding.OK
@@ -83,27 +93,27 @@ public final class StatusRules {
         }
         return finding == Finding.OK && bridge.fullAt() != null
                 ? "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes"
-                : naming(bridge.source(), finding.advice);
+                : withSource(bridge.source(), finding.advice);
     }
 
-    /** Whether it is not ok only because it is about to begin. */
+    /** Whether the status is not ok only because the bridge is starting. */
     static boolean isStarting(BridgeSnapshot bridge) {
         Finding finding = finding(bridge);
         return finding == Finding.STARTING || finding == Finding.CONNECTING || finding == Finding.SUBSCRIBING;
     }
 
     /**
-     * Whether the remote takes nothing of what there is for it. Waiting alone is no stall: a long queue that drains is older
-     * than the limit all the time.
+     * Whether there is a backlog and the remote acknowledges nothing. Age alone is no stall: a long backlog stays older than the limit
+     * while it drains.
      *
-     * @param idle time since the remote last took a message, or there was none to send
+     * @param idle time since a message was last delivered, or none was queued
      */
     static boolean isStalled(Duration idle, List<BufferSnapshot> buffers) {
         return idle.compareTo(STALL_LIMIT) > 0
                 && buffers.stream().anyMatch(buffer -> buffer.oldestAgeMs() > STALL_LIMIT.toMillis());
     }
 
-    /** What differs exactly when a bridge has got better or worse, whatever the errors say. */
+    /** Changes when the condition of the bridge changes, but not with the text of an error. */
     static Finding finding(BridgeSnapshot bridge) {
         if (!bridge.enabled()) {
             return anyProblem(bridge) == null ? Finding.DISABLED : Finding.NOT_PURGED;
@@ -134,7 +144,7 @@ public final class StatusRules {
         List<Status> connectors =
                 bridge.connectors().stream().map(ConnectorSnapshot::status).toList();
         if (connectors.stream().allMatch(Status.UNKNOWN::equals)) {
-            return Finding.NOBODY_ANSWERED;
+            return Finding.NO_NODE_RESPONDED;
         }
         if (connectors.contains(Status.CONNECTED) || connectors.contains(Status.PARTIAL)) {
             return Finding.SOME_CONNECTED;
@@ -175,27 +185,16 @@ public final class StatusRules {
         if (sourceWarning(bridge) != null) {
             return Finding.SOURCE_WARNING;
         }
-        // Whoever has sent dead letters again or deleted them knows of them.
-        if (bridge.losing() != null && !(isSetAside(bridge.losing().reason()) && bridge.lastDeadLetter() == null)) {
-            return bridge.deadLetters() > 0 ? Finding.NOT_TAKEN : Finding.LOSING;
+        // An operator who has resent or deleted the dead letters already knows of them.
+        if (bridge.losing() != null
+                && !(DEAD_LETTER_REASONS.contains(bridge.losing().reason()) && bridge.lastDeadLetter() == null)) {
+            return bridge.deadLetters() > 0 ? Finding.DEAD_LETTERING : Finding.LOSING;
         }
-        String problem = remoteProblem(bridge);
+        Problem problem = remoteProblem(bridge);
         if (problem != null) {
-            return problem.contains(TakeoverDetector.MARKER) || problem.contains(PoisonDetector.MARKER)
-                    ? Finding.UNSTABLE
-                    : Finding.REFUSING;
+            return problem.cause().isUnstableConnection() ? Finding.UNSTABLE : Finding.REFUSING;
         }
         return bridge.incomplete() ? Finding.CLUSTER_PARTIAL : Finding.OK;
-    }
-
-    /** Whether messages that are given up for this reason are kept as dead letters. */
-    private static boolean isSetAside(String reason) {
-        return Stream.of(
-                        DropReason.HUNG_UP,
-                        DropReason.RETRIES_EXHAUSTED,
-                        DropReason.INVALID_TOPIC,
-                        DropReason.PACKET_TOO_LARGE)
-                .anyMatch(one -> one.label().equals(reason));
     }
 
     private static boolean workersMissing(BridgeSnapshot bridge) {
@@ -205,18 +204,26 @@ public final class StatusRules {
                 || bridge.connectors().stream().anyMatch(connector -> connector.status() == Status.MISSING);
     }
 
-    private static @Nullable String error(Finding finding, BridgeSnapshot bridge) {
+    private static @Nullable Problem error(Finding finding, BridgeSnapshot bridge) {
         if (finding.error == null) {
             return null;
         }
-        String exact = finding.error.apply(bridge);
+        Problem exact = finding.error.apply(bridge);
         return exact == null ? anyProblem(bridge) : exact;
     }
 
-    /** What keeps a partition from storing, or else what one has lost. */
-    private static @Nullable String storeProblem(BridgeSnapshot bridge) {
+    /** Why a partition cannot store messages, or else why one has lost some. */
+    private static @Nullable Problem storeProblem(BridgeSnapshot bridge) {
         return first(Stream.concat(bridge.buffers().stream().filter(BufferSnapshot::broken), bridge.buffers().stream())
-                .map(BufferSnapshot::problem));
+                .map(buffer -> other(buffer.problem())));
+    }
+
+    /** The problem of the source session, or why the bridge does not run. A session reports a conflict as a warning too. */
+    private static @Nullable Problem bridgeProblem(BridgeSnapshot bridge) {
+        String text = bridge.problem();
+        boolean conflict = (bridge.local() == Local.DISCONNECTED || bridge.local() == Local.DRAINING)
+                && bridge.warnings().stream().anyMatch(SourceWarning::reportsClientIdConflict);
+        return text != null && conflict ? new Problem(Cause.CLIENT_ID_CONFLICT, text) : other(text);
     }
 
     private static @Nullable SourceWarning sourceWarning(BridgeSnapshot bridge) {
@@ -226,28 +233,32 @@ public final class StatusRules {
                 .orElse(null);
     }
 
-    private static @Nullable String sourceProblem(BridgeSnapshot bridge) {
+    private static @Nullable Problem sourceProblem(BridgeSnapshot bridge) {
         SourceWarning warning = sourceWarning(bridge);
-        return warning == null ? null : warning.message();
+        return warning == null ? null : other(warning.message());
     }
 
-    private static @Nullable String lossesProblem(BridgeSnapshot bridge) {
-        return bridge.losing() == null ? null : bridge.losing().reason();
+    private static @Nullable Problem lossesProblem(BridgeSnapshot bridge) {
+        return bridge.losing() == null ? null : other(bridge.losing().reason());
     }
 
-    private static @Nullable String remoteProblem(BridgeSnapshot bridge) {
-        return first(bridge.connectors().stream().map(ConnectorSnapshot::problem));
+    private static @Nullable Problem remoteProblem(BridgeSnapshot bridge) {
+        return first(bridge.connectors().stream().map(ConnectorSnapshot::typedProblem));
     }
 
-    private static @Nullable String anyProblem(BridgeSnapshot bridge) {
-        return first(Stream.of(storeProblem(bridge), bridge.problem(), remoteProblem(bridge)));
+    private static @Nullable Problem anyProblem(BridgeSnapshot bridge) {
+        return first(Stream.of(storeProblem(bridge), bridgeProblem(bridge), remoteProblem(bridge)));
     }
 
-    private static @Nullable String first(Stream<@Nullable String> problems) {
+    private static @Nullable Problem other(@Nullable String text) {
+        return text == null ? null : new Problem(Cause.OTHER, text);
+    }
+
+    private static @Nullable Problem first(Stream<@Nullable Problem> problems) {
         return problems.filter(Objects::nonNull).findFirst().orElse(null);
     }
 
-    @SuppressWarnings("ImmutableEnumChecker") // Method references, without state.
+    @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
     enum Finding {
         OK(BridgeStatus.OK, null, null, null),
         DISABLED(BridgeStatus.DISABLED, null, "Bridge disabled in config; workers stopped and queue purged", null),
@@ -265,26 +276,25 @@ public final class StatusRules {
                 "Fix the reported error; the bridge restarts automatically"),
         NO_OWNER(
                 BridgeStatus.ERROR,
-                BridgeSnapshot::problem,
+                StatusRules::bridgeProblem,
                 "No instance runs this bridge",
-                "A takeover needs a few seconds. If this lasts, fix the reported error; the local broker buffers messages meanwhile"),
+                "A takeover needs a few seconds. If this lasts, fix the reported error; the {source} buffers messages meanwhile"),
         STORE_BROKEN(
                 BridgeStatus.ERROR,
                 StatusRules::storeProblem,
                 "A queue partition cannot store messages",
-                "Free disk space or fix the permissions of the volume; the local broker keeps the messages"
-                        + " meanwhile"),
+                "Free disk space or fix the permissions of the volume; the {source} keeps the messages" + " meanwhile"),
         SUBSCRIPTION_REFUSED(
                 BridgeStatus.ERROR,
-                BridgeSnapshot::problem,
-                "The local broker refused the subscription",
-                "Check that the local broker supports this subscription and that its ACL rules allow filter_topic"),
+                StatusRules::bridgeProblem,
+                "The {source} refused the subscription",
+                "Check that the {source} supports this subscription and that its ACL rules allow filter_topic"),
         NONE_CONNECTED(
                 BridgeStatus.DISCONNECTED,
                 StatusRules::remoteProblem,
                 "All connector slots are disconnected",
                 "Check that the remote is reachable and accepts the credentials; messages are queued on disk"),
-        NOBODY_ANSWERED(BridgeStatus.DISCONNECTED, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES),
+        NO_NODE_RESPONDED(BridgeStatus.DISCONNECTED, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES),
         SOME_CONNECTED(
                 BridgeStatus.PARTIAL,
                 StatusRules::remoteProblem,
@@ -292,17 +302,17 @@ public final class StatusRules {
                 "The other connections are retrying with back-off; if this persists, check the remote's connection limit"),
         LOCAL_DISCONNECTED(
                 BridgeStatus.PARTIAL,
-                BridgeSnapshot::problem,
-                "The local broker is not connected",
-                "Check that the local broker is reachable and accepts the credentials"),
+                StatusRules::bridgeProblem,
+                "The {source} is not connected",
+                "Check that the {source} is reachable and accepts the credentials"),
         SUBSCRIBING(
                 BridgeStatus.PARTIAL,
-                BridgeSnapshot::problem,
-                "The local broker has not yet confirmed the subscription",
+                StatusRules::bridgeProblem,
+                "The {source} has not yet confirmed the subscription",
                 null),
         LOOPING(
                 BridgeStatus.PARTIAL,
-                BridgeSnapshot::problem,
+                StatusRules::bridgeProblem,
                 "Messages run in a loop between bridges",
                 "Change filter_topic or remote_topic of one bridge to break the loop"),
         PAUSED(
@@ -332,9 +342,9 @@ public final class StatusRules {
                 StatusRules::lossesProblem,
                 "Messages are being lost",
                 "Check drop_by_reason; for overflow, raise queue.max_total_bytes or increase throughput to the remote"),
-        NOT_TAKEN(
+        DEAD_LETTERING(
                 BridgeStatus.PARTIAL,
-                BridgeSnapshot::lastDeadLetter,
+                bridge -> other(bridge.lastDeadLetter()),
                 "Some messages could not be delivered and are kept as dead letters",
                 "Fix the cause and resend the dead letters, or delete them"),
         UNSTABLE(BridgeStatus.PARTIAL, StatusRules::remoteProblem, "The connection to the remote is unstable", null),
@@ -348,15 +358,15 @@ public final class StatusRules {
         private static final String ASK_INSTANCES = "Check that all instances are running and can reach each other";
 
         private final BridgeStatus status;
-        /** Finds what explains it, for which any problem stands in; null where nothing does. */
-        private final @Nullable Function<BridgeSnapshot, @Nullable String> error;
+        /** Finds the error to show, with any problem of the bridge as the fallback; null if none is shown. */
+        private final @Nullable Function<BridgeSnapshot, @Nullable Problem> error;
 
         private final @Nullable String sentence;
         private final @Nullable String advice;
 
         Finding(
                 BridgeStatus status,
-                @Nullable Function<BridgeSnapshot, @Nullable String> error,
+                @Nullable Function<BridgeSnapshot, @Nullable Problem> error,
                 @Nullable String sentence,
                 @Nullable String advice) {
             this.status = status;

@@ -11,46 +11,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers what a bridge was like whenever somebody looked in the last minutes, and tells from that how it goes on. What was
- * before its condition changed does not count. Thread-safe.
+ * Forecasts when a bridge's queue will be full or drained, from the snapshots of the last minutes. A change of the bridge's condition
+ * discards the earlier samples. Thread-safe.
  */
 final class Trend {
 
     private static final Logger log = LoggerFactory.getLogger(Trend.class);
 
-    /** As long as this is looked back. */
+    /** Older samples are discarded. */
     private static final Duration SPAN = Duration.ofMinutes(5);
 
-    /** Sooner nothing is foretold. */
-    static final Duration LEAST = Duration.ofSeconds(20);
+    /** A forecast needs samples over at least this time. */
+    static final Duration MIN_SPAN = Duration.ofSeconds(20);
 
-    private static final Duration BETWEEN = Duration.ofSeconds(5);
+    private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(5);
 
-    /** What is further away says nothing. */
+    /** A forecast beyond this is meaningless. */
     private static final Duration HORIZON = Duration.ofDays(30);
 
-    /** Messages that wait for less are on their way. */
-    private static final Duration WAITING = Duration.ofSeconds(10);
+    /** Younger messages are in transit, and no backlog. */
+    private static final Duration MIN_BACKLOG_AGE = Duration.ofSeconds(10);
 
-    private final Deque<Look> looks = new ArrayDeque<>();
+    private final Deque<Sample> samples = new ArrayDeque<>();
     private @Nullable Finding finding;
     private Instant since = Instant.EPOCH;
 
-    private record Look(Instant at, long waiting, double filled, long freeBytes) {}
+    private record Sample(Instant at, long backlog, double filled, long freeBytes) {}
 
     /**
-     * The same bridge with what is known of its past and future.
+     * Records a sample, and returns the snapshot with the start of its status and the forecasts.
      *
-     * @param freeBytes of the volume; 0 where that is not known
+     * @param freeBytes of the volume; 0 if unknown
      */
     synchronized BridgeSnapshot look(BridgeSnapshot bridge, long freeBytes, Instant now) {
-        Finding present = StatusRules.finding(bridge);
-        if (present != finding) {
-            finding = present;
+        Finding current = StatusRules.finding(bridge);
+        if (current != finding) {
+            finding = current;
             since = now.truncatedTo(ChronoUnit.SECONDS);
-            looks.clear();
-            if (present == Finding.STALLED) {
-                // Everybody is connected, so nobody else logs anything.
+            samples.clear();
+            if (current == Finding.STALLED) {
+                // All connections are up, so nothing else logs this.
                 log.warn("{}: {}", bridge.name(), bridge.statusReason());
             }
         }
@@ -59,22 +59,22 @@ final class Trend {
                 .mapToDouble(buffer -> Math.min(1, buffer.diskBytes() / (double) buffer.limitBytes()))
                 .max()
                 .orElse(0);
-        Look last = new Look(now, bridge.enqueue() - bridge.dequeue(), filled, freeBytes);
-        if (looks.isEmpty() || !now.isBefore(looks.getLast().at().plus(BETWEEN))) {
-            looks.add(last);
+        Sample last = new Sample(now, bridge.enqueue() - bridge.dequeue(), filled, freeBytes);
+        if (samples.isEmpty() || !now.isBefore(samples.getLast().at().plus(SAMPLE_INTERVAL))) {
+            samples.add(last);
         }
-        while (looks.getFirst().at().isBefore(now.minus(SPAN))) {
-            looks.removeFirst();
+        while (samples.getFirst().at().isBefore(now.minus(SPAN))) {
+            samples.removeFirst();
         }
-        Look first = looks.getFirst();
+        Sample first = samples.getFirst();
         double seconds = Duration.between(first.at(), now).toMillis() / 1000.0;
-        if (seconds < LEAST.toSeconds() || bridge.oldestAgeMs() < WAITING.toMillis()) {
+        if (seconds < MIN_SPAN.toSeconds() || bridge.oldestAgeMs() < MIN_BACKLOG_AGE.toMillis()) {
             return bridge.with(since, null, null, freeBytes);
         }
         double limit = (1 - last.filled()) / Math.max(0, last.filled() - first.filled());
         double volume = (double) freeBytes / Math.max(0, first.freeBytes() - freeBytes);
-        double drained = (double) last.waiting() / Math.max(0, first.waiting() - last.waiting());
-        boolean grows = last.waiting() > first.waiting();
+        double drained = (double) last.backlog() / Math.max(0, first.backlog() - last.backlog());
+        boolean grows = last.backlog() > first.backlog();
         return bridge.with(
                 since,
                 grows ? after(Math.min(limit, freeBytes == 0 ? limit : volume) * seconds, now) : null,
@@ -82,7 +82,7 @@ final class Trend {
                 freeBytes);
     }
 
-    /** Null for what never comes, as a division by nothing says. */
+    /** Null beyond the horizon, which includes the infinity or NaN of a division by zero. */
     private static @Nullable Instant after(double seconds, Instant now) {
         return seconds <= HORIZON.toSeconds() ? now.plusSeconds((long) seconds).truncatedTo(ChronoUnit.SECONDS) : null;
     }

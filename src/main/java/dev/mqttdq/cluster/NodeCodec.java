@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.bridge.BridgeSnapshot;
 import dev.mqttdq.bridge.BridgeSnapshot.Losing;
 import dev.mqttdq.bridge.BufferSnapshot;
+import dev.mqttdq.egress.ConnectorSnapshot;
 import java.time.Instant;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
@@ -37,6 +38,7 @@ public final class NodeCodec {
             .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
             .addMixIn(BridgeSnapshot.class, Whole.class)
             .addMixIn(BufferSnapshot.class, Whole.class)
+            .addMixIn(ConnectorSnapshot.class, Whole.class)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
             .enable(EnumFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE)

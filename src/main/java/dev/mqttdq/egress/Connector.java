@@ -291,11 +291,11 @@ final class Connector implements SessionListener<PublishingConnection> {
     }
 
     private void logDiagnosis() {
-        String diagnosis = health.diagnosis(now());
+        Problem diagnosis = health.diagnosis(now());
         if (diagnosis != null) {
             context.refusals()
-                    .warn(suppressed ->
-                            log.warn("{}: {}{}", settings.name(), diagnosis, RepeatedWarning.suppressed(suppressed)));
+                    .warn(suppressed -> log.warn(
+                            "{}: {}{}", settings.name(), diagnosis.text(), RepeatedWarning.suppressed(suppressed)));
         }
     }
 

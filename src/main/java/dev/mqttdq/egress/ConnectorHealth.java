@@ -1,5 +1,6 @@
 package dev.mqttdq.egress;
 
+import dev.mqttdq.egress.Problem.Cause;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.TakeoverDetector;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,7 @@ final class ConnectorHealth {
     private final TakeoverDetector takeovers;
     private final PoisonIsolation isolation;
     private final DeliveryOutcomes outcomes;
-    private @Nullable String connectionProblem = ConnectorSnapshot.NOT_YET;
+    private @Nullable Problem connectionProblem = new Problem(Cause.NOT_CONNECTED_YET, "not connected yet");
     private @Nullable String server;
     private long connections;
     /** Between the shared connection and its own, which is neither an outage nor a reconnect. */
@@ -29,7 +30,7 @@ final class ConnectorHealth {
     }
 
     void cannotConnect(String reason) {
-        connectionProblem = reason;
+        connectionProblem = new Problem(Cause.DISCONNECTED, reason);
     }
 
     void beginMove() {
@@ -49,36 +50,40 @@ final class ConnectorHealth {
 
     /** @param explained whether a published message may have caused the disconnect */
     void disconnected(RemoteException reason, boolean explained, long now) {
-        connectionProblem = reason.getMessage();
+        cannotConnect(String.valueOf(reason.getMessage()));
         moving = false;
         takeovers.disconnected(reason, explained, now);
     }
 
     /** Explains repeated disconnects; null if there is no explanation. */
     @Nullable
-    String diagnosis(long now) {
+    Problem diagnosis(long now) {
         String conflict = takeovers.conflict(now);
-        return conflict != null ? conflict : isolation.problem();
+        return conflict != null ? new Problem(Cause.CLIENT_ID_CONFLICT, conflict) : isolation.problem();
     }
 
     @Nullable
-    String problem(long now) {
-        String diagnosis = diagnosis(now);
+    Problem problem(long now) {
+        Problem diagnosis = diagnosis(now);
         if (diagnosis == null) {
             return connectionProblem != null ? connectionProblem : outcomes.rejection();
         }
-        return connectionProblem == null ? diagnosis : connectionProblem + "; " + diagnosis;
+        return connectionProblem == null
+                ? diagnosis
+                : new Problem(diagnosis.cause(), connectionProblem.text() + "; " + diagnosis.text());
     }
 
     ConnectorSnapshot snapshot(boolean hasConnection, long backlog, long inflight, long now) {
         boolean connected = hasConnection || moving;
+        Problem problem = problem(now);
         return new ConnectorSnapshot(
                 index,
                 connected ? ConnectorSnapshot.Status.CONNECTED : ConnectorSnapshot.Status.DISCONNECTED,
                 backlog,
                 inflight,
                 Math.max(0, connections - 1),
-                problem(now),
-                connected ? server : null);
+                problem == null ? null : problem.text(),
+                connected ? server : null,
+                problem == null ? Cause.OTHER : problem.cause());
     }
 }

@@ -1,14 +1,16 @@
 package dev.mqttdq.egress;
 
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.message.Labelled;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
 
 /**
- * One connection to the remote at one moment; or those with the same index on several nodes, added up.
+ * One connection to the remote at one moment, or the sum of those with the same index on several nodes.
  *
  * @param status partial: differs between nodes; missing: never initialised; unknown: no node answered
  * @param backlog Messages in connectors, not yet sent
@@ -16,9 +18,11 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param reconnects Reconnects to the remote
  * @param problem Why it is disconnected or cannot deliver; null if it works
  * @param server The primary or fallback server in use; null while disconnected
+ * @param cause classifies the problem; sent to peers, but not shown in the REST API
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.ALWAYS)
+@JsonIgnoreProperties(value = "cause", allowSetters = true)
 public record ConnectorSnapshot(
         int index,
         Status status,
@@ -26,21 +30,28 @@ public record ConnectorSnapshot(
         long inflight,
         long reconnects,
         @Nullable String problem,
-        @Nullable String server) {
+        @Nullable String server,
+        Problem.Cause cause) {
 
-    /** The problem of one that has neither been connected yet nor failed to. */
-    static final String NOT_YET = "not connected yet";
+    public ConnectorSnapshot {
+        cause = Objects.requireNonNullElse(cause, Problem.Cause.OTHER);
+    }
 
-    /** Whether it has neither been connected yet nor failed to. */
+    /** Null if it works. */
+    public @Nullable Problem typedProblem() {
+        return problem == null ? null : new Problem(cause, problem);
+    }
+
+    /** Whether its first connection attempt has not ended. */
     public boolean untried() {
-        return NOT_YET.equals(problem);
+        return cause == Problem.Cause.NOT_CONNECTED_YET;
     }
 
     public boolean connected() {
         return status == Status.CONNECTED;
     }
 
-    /** Together with the same connector of another node. */
+    /** Adds the same connector of another node. */
     public ConnectorSnapshot plus(ConnectorSnapshot other) {
         return new ConnectorSnapshot(
                 index,
@@ -49,13 +60,14 @@ public record ConnectorSnapshot(
                 inflight + other.inflight,
                 reconnects + other.reconnects,
                 problem == null ? other.problem : problem,
-                server == null ? other.server : server);
+                server == null ? other.server : server,
+                problem == null ? other.cause : cause);
     }
 
-    /** The same where its partitions have handed out so many messages whose end is not yet recorded on disk. */
+    /** Adjusts the counts to the messages that its partitions have dispatched, and whose settlement is not on disk yet. */
     public ConnectorSnapshot handedOut(long messages) {
         long unsent = Math.min(messages, backlog);
-        return new ConnectorSnapshot(index, status, unsent, messages - unsent, reconnects, problem, server);
+        return new ConnectorSnapshot(index, status, unsent, messages - unsent, reconnects, problem, server, cause);
     }
 
     public enum Status implements Labelled {
@@ -65,7 +77,7 @@ public record ConnectorSnapshot(
         PARTIAL,
         /** Never initialised. */
         MISSING,
-        /** No node told. */
+        /** No node responded. */
         @JsonEnumDefaultValue
         UNKNOWN
     }

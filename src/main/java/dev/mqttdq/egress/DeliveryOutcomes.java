@@ -22,7 +22,7 @@ final class DeliveryOutcomes {
     private final String bridge;
     private final ConnectorContext context;
     private final Consumer<StoredMessage> dropped;
-    private @Nullable String rejection;
+    private @Nullable Problem rejection;
 
     DeliveryOutcomes(String bridge, ConnectorContext context, Consumer<StoredMessage> dropped) {
         this.bridge = bridge;
@@ -32,7 +32,7 @@ final class DeliveryOutcomes {
 
     /** Describes a message that the remote keeps rejecting; null if there is none. */
     @Nullable
-    String rejection() {
+    Problem rejection() {
         return rejection;
     }
 
@@ -65,7 +65,7 @@ final class DeliveryOutcomes {
                         RepeatedWarning.suppressed(suppressed)));
         // A single rejection may be a brief overload.
         if (attempt > 1) {
-            rejection = event;
+            rejection = new Problem(Problem.Cause.REJECTED, event);
         }
     }
 

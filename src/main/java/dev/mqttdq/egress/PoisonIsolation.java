@@ -50,8 +50,9 @@ final class PoisonIsolation {
 
     /** For the status; null unless publishing has failed repeatedly. */
     @Nullable
-    String problem() {
-        return detector.problem();
+    Problem problem() {
+        String text = detector.problem();
+        return text == null ? null : new Problem(Problem.Cause.POISON_SUSPECTED, text);
     }
 
     void connected(long now) {

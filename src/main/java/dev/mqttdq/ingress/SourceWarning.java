@@ -8,4 +8,9 @@ package dev.mqttdq.ingress;
  * @param advice The remedy
  * @param degraded Whether it prevents the status ok
  */
-public record SourceWarning(String kind, String message, String advice, boolean degraded) {}
+public record SourceWarning(String kind, String message, String advice, boolean degraded) {
+
+    public boolean reportsClientIdConflict() {
+        return kind.equals(SourceMonitor.Kind.CLIENT_ID_CONFLICT.label());
+    }
+}

@@ -10,9 +10,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TakeoverDetector {
 
-    /** Every description of a conflict contains this. */
-    public static final String MARKER = "uses the same client ID";
-
     private static final int CLOSES_FOR_CONFLICT = 3;
 
     /** Longer than the longest reconnect delay of the competing client. */
@@ -65,11 +62,11 @@ public final class TakeoverDetector {
             return null;
         }
         if (reportedByBroker && (!connected || closes > 1)) {
-            return "session taken over: another client " + MARKER + " '" + Printable.of(clientId) + "'";
+            return "session taken over: another client uses the same client ID '" + Printable.of(clientId) + "'";
         }
         return closes < CLOSES_FOR_CONFLICT
                 ? null
                 : "the broker closed the connection repeatedly soon after accepting it; unless a proxy or the link is failing, another client "
-                        + MARKER + " '" + Printable.of(clientId) + "'";
+                        + "uses the same client ID '" + Printable.of(clientId) + "'";
     }
 }

@@ -3,7 +3,9 @@ package dev.mqttdq.bridge;
 import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.BridgeSnapshot.Losing;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.Problem;
 import dev.mqttdq.egress.flow.Bottleneck;
+import dev.mqttdq.ingress.SourceWarning;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,6 +32,7 @@ public final class BridgeSnapshotBuilder {
     private Map<String, Long> dropByReason = Map.of();
     private final List<BufferSnapshot> buffers = new ArrayList<>();
     private final List<ConnectorSnapshot> connectors = new ArrayList<>();
+    private final List<SourceWarning> warnings = new ArrayList<>();
     private long deadLetters;
     private @Nullable String lastDeadLetter;
     private @Nullable Losing losing;
@@ -123,6 +126,15 @@ public final class BridgeSnapshotBuilder {
         return connector(connectorRow(connectors.size(), ConnectorSnapshot.Status.DISCONNECTED, 0, 0, 0, problem));
     }
 
+    public BridgeSnapshotBuilder connector(ConnectorSnapshot.Status status, Problem.Cause cause, String problem) {
+        return connector(new ConnectorSnapshot(connectors.size(), status, 0, 0, 0, problem, null, cause));
+    }
+
+    public BridgeSnapshotBuilder warning(SourceWarning warning) {
+        warnings.add(warning);
+        return this;
+    }
+
     public BridgeSnapshotBuilder connector(ConnectorSnapshot connector) {
         connectors.add(connector);
         return this;
@@ -214,7 +226,7 @@ public final class BridgeSnapshotBuilder {
                 problem,
                 StatusRules.isStalled(Duration.ofMillis(sinceAcknowledgedMillis), buffers),
                 false,
-                List.of(),
+                warnings,
                 0,
                 0,
                 0,

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.Problem.Cause;
 import dev.mqttdq.egress.flow.Bottleneck;
+import dev.mqttdq.ingress.SourceWarning;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,6 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -254,7 +257,7 @@ class StatusRulesTest {
                 BridgeSnapshotBuilder.bridge("a").local(Local.OPENING, null).build();
         BridgeSnapshot connecting = BridgeSnapshotBuilder.bridge("a")
                 .buffer(0)
-                .disconnected("not connected yet")
+                .connector(ConnectorSnapshot.Status.DISCONNECTED, Cause.NOT_CONNECTED_YET, "not connected yet")
                 .build();
         BridgeSnapshot down = BridgeSnapshotBuilder.bridge("a")
                 .buffer(0)
@@ -315,6 +318,33 @@ class StatusRulesTest {
         assertThat(StatusRules.status(bridge)).isEqualTo(BridgeStatus.PARTIAL);
         assertThat(StatusRules.reason(bridge))
                 .isEqualTo("The remote refuses some messages, which are being retried: a message for t was refused");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "CLIENT_ID_CONFLICT, The connection to the remote is unstable, give each site its own clientid_prefix",
+        "POISON_SUSPECTED, The connection to the remote is unstable, queued messages stay on disk",
+        "REJECTED, The remote refuses some messages, other topics are not affected"
+    })
+    void classifiesAProblemByItsCauseWhateverItsTextContains(Cause cause, String reason, String advice) {
+        String text = "a message for uses the same client ID/the connection fails after publishing was refused";
+        BridgeSnapshot bridge = BridgeSnapshotBuilder.healthy("b")
+                .connector(ConnectorSnapshot.Status.CONNECTED, cause, text)
+                .build();
+
+        assertThat(bridge.statusReason()).startsWith(reason).endsWith(text);
+        assertThat(bridge.advice()).endsWith(advice);
+    }
+
+    @Test
+    void advisesOnAClientIdConflictAtTheSource() {
+        BridgeSnapshotBuilder bridge =
+                BridgeSnapshotBuilder.healthy("b").source("cloud").local(Local.DISCONNECTED, "closed");
+        assertThat(bridge.build().advice()).startsWith("Check that the source 'cloud' is reachable");
+
+        bridge.warning(new SourceWarning("client_id_conflict", "closed", "", true));
+
+        assertThat(bridge.build().advice()).endsWith("give each site its own clientid_prefix");
     }
 
     @Test

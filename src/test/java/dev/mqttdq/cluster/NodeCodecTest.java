@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mqttdq.bridge.BridgeSnapshot;
 import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.Problem;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.store.DropReason;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +30,8 @@ class NodeCodecTest {
                             .dropped(Map.of(DropReason.OVERFLOW, 1L, DropReason.EXPIRED, 0L))
                             .buffer(bufferRow(0, true, true, 3, 100, 1_000, 12, "no space left"))
                             .connected(1, 2)
-                            .disconnected("refused")
+                            .connector(
+                                    ConnectorSnapshot.Status.DISCONNECTED, Problem.Cause.CLIENT_ID_CONFLICT, "refused")
                             .local(Local.REFUSED, "not authorized")
                             .paused()
                             .build(),
@@ -115,11 +117,13 @@ class NodeCodecTest {
     void takesAStateThatOnlyANewerReleaseKnowsForNone() {
         String newer = new String(NodeCodec.write(VIEW), StandardCharsets.UTF_8)
                 .replace("\"disconnected\"", "\"resting\"")
-                .replace("\"REFUSED\"", "\"STARTING\"");
+                .replace("\"REFUSED\"", "\"STARTING\"")
+                .replace("CLIENT_ID_CONFLICT", "NEWER");
 
         BridgeSnapshot bridge = NodeCodec.read(text(newer)).bridges().get(0);
 
         assertThat(bridge.connectors().get(1).status()).isEqualTo(ConnectorSnapshot.Status.UNKNOWN);
+        assertThat(bridge.connectors().get(1).cause()).isEqualTo(Problem.Cause.OTHER);
         assertThat(bridge.local()).isEqualTo(Local.SUBSCRIBED);
     }
 

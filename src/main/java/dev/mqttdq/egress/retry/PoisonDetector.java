@@ -24,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PoisonDetector {
 
-    /** Every description of a search contains this. */
-    public static final String MARKER = "the connection fails after publishing";
-
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
     private static final long MINUTE = 60 * SECOND;
     private static final long DIRECTLY = 5 * SECOND;
@@ -350,9 +347,8 @@ public final class PoisonDetector {
     }
 
     private String describe(OutboundPublish sent) {
-        return "%s to %s (%d bytes, QoS %d%s); %s%s"
+        return "the connection fails after publishing to %s (%d bytes, QoS %d%s); %s%s"
                 .formatted(
-                        MARKER,
                         Printable.of(sent.topic()),
                         sent.payload().length,
                         sent.qos().value(),
