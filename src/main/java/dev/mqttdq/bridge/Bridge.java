@@ -252,7 +252,7 @@ final class Bridge implements Running {
                 .mapToObj(index -> buffer(index, all.get(index), now.queue().maxTotalBytes()))
                 .toList();
         List<ConnectorSnapshot> sending = connectors.snapshots().stream()
-                .map(connector -> connector.handedOut(dispatched(connector.index(), generations)))
+                .map(connector -> connector.withDispatched(dispatched(connector.index(), generations)))
                 .toList();
         Duration idle = Duration.ofNanos(context.nanoTime().getAsLong() - connectors.lastProgressNanos());
         IngressState session = ingress.state();
@@ -287,7 +287,7 @@ final class Bridge implements Running {
         return generations.stream()
                 .flatMapToLong(partitions -> IntStream.range(0, partitions.size())
                         .filter(index -> index % settings.poolSize() == connector)
-                        .mapToLong(index -> partitions.get(index).handedOut()))
+                        .mapToLong(index -> partitions.get(index).dispatched()))
                 .sum();
     }
 

@@ -6,7 +6,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
-import dev.mqttdq.egress.KeptMessages;
+import dev.mqttdq.egress.QueueContents;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.message.TopicFilter;
@@ -202,7 +202,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     }
 
     @Override
-    public KeptMessages kept(String name) {
+    public QueueContents kept(String name) {
         return whileRunning(enabled(name));
     }
 

@@ -1,6 +1,6 @@
 package dev.mqttdq.bridge;
 
-import dev.mqttdq.egress.KeptMessages;
+import dev.mqttdq.egress.QueueContents;
 import dev.mqttdq.lifecycle.ScaleDown;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.OrphanQueue;
@@ -42,7 +42,7 @@ public interface BridgeOperations {
      *
      * @throws StorageException where it does not run
      */
-    KeptMessages kept(String bridge);
+    QueueContents kept(String bridge);
 
     /** Queues on disk that belong to no configured bridge, by bridge and directory. */
     List<OrphanQueue> orphans();

@@ -155,7 +155,7 @@ final class Partitions {
     }
 
     private static boolean isEmpty(PartitionSnapshot snapshot) {
-        return snapshot.buffered() == 0 && snapshot.handedOut() == 0 && !snapshot.broken();
+        return snapshot.buffered() == 0 && snapshot.dispatched() == 0 && !snapshot.broken();
     }
 
     /**
@@ -185,7 +185,7 @@ final class Partitions {
     long queued() {
         return snapshots().stream()
                 .flatMap(List::stream)
-                .mapToLong(partition -> partition.buffered() + partition.handedOut())
+                .mapToLong(partition -> partition.buffered() + partition.dispatched())
                 .sum();
     }
 

@@ -245,7 +245,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
             session = SupervisedSession.publishing(
                     new ConnectionLog("status messages", nanoTime),
                     sender.loop,
-                    network.lane(),
+                    network.nextIoThread(),
                     () -> new SessionSettings(
                                     broker,
                                     broker.isLocal() ? broker.protoVer() : ProtocolVersion.V4,

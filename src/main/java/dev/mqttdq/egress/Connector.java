@@ -12,7 +12,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Connack;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.Network;
-import dev.mqttdq.mqtt.Network.Lane;
+import dev.mqttdq.mqtt.Network.IoThread;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.mqtt.RemoteException.Reason;
@@ -77,8 +77,8 @@ final class Connector implements SessionListener<PublishingConnection> {
         clientId =
                 ClientIds.of(settings, context.sending().node(), onDemand && index == 0 ? settings.poolSize() : index);
         Network network = context.runtime().network();
-        Lane lane = network.lane();
-        loop = lane.loopOfBridge(
+        IoThread ioThread = network.nextIoThread();
+        loop = ioThread.loopOfBridge(
                 settings.name(), "connector-" + index, context.runtime().loop()::nanoTime);
         pumpTask = new CoalescedTask(loop, this::pump);
         feeds = new PartitionFeeds(
@@ -88,7 +88,12 @@ final class Connector implements SessionListener<PublishingConnection> {
         health = new ConnectorHealth(index, clientId, isolation, sender.outcomes());
         resumption = new SessionResumption(settings, network.random());
         session = SupervisedSession.publishing(
-                        context.connections(), loop, lane, this::sessionSettings, new BackOff(network.random()), this)
+                        context.connections(),
+                        loop,
+                        ioThread,
+                        this::sessionSettings,
+                        new BackOff(network.random()),
+                        this)
                 .guardedBy(context.runtime().lease())
                 .onPrimaryAvailable(this::returnToPrimary);
         snapshot = takeSnapshot();

@@ -65,7 +65,7 @@ public record ConnectorSnapshot(
     }
 
     /** Adjusts the counts to the messages that its partitions have dispatched, and whose settlement is not on disk yet. */
-    public ConnectorSnapshot handedOut(long messages) {
+    public ConnectorSnapshot withDispatched(long messages) {
         long unsent = Math.min(messages, backlog);
         return new ConnectorSnapshot(index, status, unsent, messages - unsent, reconnects, problem, server, cause);
     }

@@ -83,7 +83,7 @@ final class PartitionFeed {
     boolean isExhausted() {
         PartitionSnapshot stored = queue.snapshot();
         long heldBack = parked.waiting() + skipped + stored.deferred();
-        return !hasNext() && !parked.needsRecall() && (isFull() || stored.buffered() + stored.handedOut() <= heldBack);
+        return !hasNext() && !parked.needsRecall() && (isFull() || stored.buffered() + stored.dispatched() <= heldBack);
     }
 
     private boolean isFull() {

@@ -110,7 +110,7 @@ final class LocalSession implements SessionListener<SubscribingConnection> {
         session = SupervisedSession.subscribing(
                         new ConnectionLog(subscription.bridge(), loop::nanoTime),
                         loop,
-                        runtime.network().lane(),
+                        runtime.network().nextIoThread(),
                         () -> subscription.sessionSettings(sessionExpiry()),
                         membership,
                         handOver,

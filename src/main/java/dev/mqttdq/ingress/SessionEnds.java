@@ -118,7 +118,7 @@ public final class SessionEnds {
         return SupervisedSession.subscribing(
                 new ConnectionLog("end of session " + clientId, runtime.loop()::nanoTime),
                 runtime.loop(),
-                runtime.network().lane(),
+                runtime.network().nextIoThread(),
                 () -> SessionSettings.ofReceiver(
                         broker,
                         clientId,

@@ -1,10 +1,10 @@
 package dev.mqttdq.lifecycle;
 
-import dev.mqttdq.egress.KeptMessages;
+import dev.mqttdq.egress.QueueContents;
 import dev.mqttdq.ingress.IngressState;
 
 /** A bridge or message queue from the moment that its messages are open. Any thread may ask how it is. */
-public interface Running extends KeptMessages {
+public interface Running extends QueueContents {
 
     /** Begins to take messages and to hand them out. */
     void start();

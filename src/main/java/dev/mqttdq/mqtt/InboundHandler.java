@@ -43,7 +43,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        budget.tell(() -> channel.eventLoop().execute(this::updateAutoRead));
+        budget.setListener(() -> channel.eventLoop().execute(this::updateAutoRead));
         ctx.fireChannelActive();
     }
 

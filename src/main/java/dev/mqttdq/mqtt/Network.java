@@ -87,24 +87,23 @@ public final class Network implements AutoCloseable {
                 platform.nextIngressThread(), "bridge", bridge, "ingress", nanoTime, platform.waiter());
     }
 
-    /** One of the threads, by turns. */
-    public Lane lane() {
-        return new Lane(platform.nextIoThread());
+    /** The I/O threads, round-robin. */
+    public IoThread nextIoThread() {
+        return new IoThread(platform.nextIoThread());
     }
 
     /**
-     * One of the threads. Whoever has its state on a loop of the thread that serves its connection is told there what that
-     * hears, and hands nothing over.
+     * One I/O thread. A user whose loop runs on the thread of its connection receives events without a handover.
      */
-    public final class Lane {
+    public final class IoThread {
 
         private final EventLoop thread;
 
-        private Lane(EventLoop thread) {
+        private IoThread(EventLoop thread) {
             this.thread = thread;
         }
 
-        /** A loop on this thread, whose log lines carry the bridge's name; what runs there must be quick, for others wait. */
+        /** A loop on this thread, whose log lines carry the bridge's name; its tasks must be short, because others share the thread. */
         public dev.mqttdq.loop.EventLoop loopOfBridge(String bridge, String role, LongSupplier nanoTime) {
             return new dev.mqttdq.loop.EventLoop(thread, "bridge", bridge, role, nanoTime, platform.waiter());
         }

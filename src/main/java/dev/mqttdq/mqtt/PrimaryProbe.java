@@ -2,7 +2,7 @@ package dev.mqttdq.mqtt;
 
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.mqtt.Network.Lane;
+import dev.mqttdq.mqtt.Network.IoThread;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class PrimaryProbe implements SessionListener<BrokerConnection> {
 
     private final EventLoop loop;
-    private final Lane lane;
+    private final IoThread ioThread;
     private final SessionSettings settings;
     private final Duration interval;
     private final Runnable available;
@@ -23,9 +23,9 @@ final class PrimaryProbe implements SessionListener<BrokerConnection> {
     private int attempts;
 
     /** @param available runs after each successful check, until {@link #stop} */
-    PrimaryProbe(EventLoop loop, Lane lane, SessionSettings inUse, Duration interval, Runnable available) {
+    PrimaryProbe(EventLoop loop, IoThread ioThread, SessionSettings inUse, Duration interval, Runnable available) {
         this.loop = loop;
-        this.lane = lane;
+        this.ioThread = ioThread;
         this.interval = interval;
         this.available = available;
         // MQTT 3.1 allows 23 bytes.
@@ -40,7 +40,7 @@ final class PrimaryProbe implements SessionListener<BrokerConnection> {
         timer = loop.schedule(interval, () -> {
             // Each full round of the rotation starts with the primary's next address.
             int rotation = attempts++ * settings.servers().size();
-            connection = lane.dedicated(
+            connection = ioThread.dedicated(
                     settings.with(settings.options().withRotation(rotation)),
                     ReceiveBudget.unlimited(),
                     this,

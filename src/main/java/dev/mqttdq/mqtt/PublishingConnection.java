@@ -40,6 +40,6 @@ public interface PublishingConnection extends MqttConnection {
     /** Whether messages wait for the rate limit of the broker's profile. */
     boolean isRateLimited();
 
-    /** The MQTT bytes written for this publisher. Call it on the thread of the connection's lane. */
+    /** The MQTT bytes written for this publisher. Call it on the I/O thread that created the connection. */
     long bytesSent();
 }

@@ -58,8 +58,8 @@ public final class ReceiveBudget {
         return shut;
     }
 
-    /** Has the present connection told whenever there is room again, and when it is shut; the one before is told no more. */
-    void tell(Runnable reader) {
+    /** Notifies the current connection, instead of the previous one, when there is room again or the budget is shut. */
+    void setListener(Runnable reader) {
         this.reader = reader;
     }
 

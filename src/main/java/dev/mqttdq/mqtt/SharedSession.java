@@ -98,7 +98,7 @@ final class SharedSession implements MessageListener {
 
     void join(SharedSubscriber subscriber) {
         subscribers.put(subscriber, new ArrayDeque<>());
-        subscriber.budget.tell(() -> thread.execute(this::advance));
+        subscriber.budget.setListener(() -> thread.execute(this::advance));
         advance();
     }
 

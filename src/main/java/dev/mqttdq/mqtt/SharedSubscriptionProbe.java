@@ -33,7 +33,7 @@ public final class SharedSubscriptionProbe implements SessionListener<BrokerConn
             Network network, BrokerSettings broker, String clientId, String group) {
         String id = ClientIdHash.of(clientId);
         SharedSubscriptionProbe probe = new SharedSubscriptionProbe(TOPIC_PREFIX + id, group);
-        BrokerConnection connection = network.lane()
+        BrokerConnection connection = network.nextIoThread()
                 .dedicated(
                         SessionSettings.ofReceiver(broker, broker.clientidPrefix() + "probe-" + id, Duration.ZERO),
                         ReceiveBudget.unlimited(),

@@ -4,7 +4,7 @@ import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
-import dev.mqttdq.mqtt.Network.Lane;
+import dev.mqttdq.mqtt.Network.IoThread;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +52,7 @@ public final class SupervisedSession {
 
     private final ConnectionLog changes;
     private final EventLoop loop;
-    private final Lane lane;
+    private final IoThread ioThread;
 
     private final Supplier<SessionSettings> settings;
 
@@ -77,11 +77,11 @@ public final class SupervisedSession {
     private SupervisedSession(
             ConnectionLog changes,
             EventLoop loop,
-            Lane lane,
+            IoThread ioThread,
             Supplier<SessionSettings> settings,
             BackOff backOff,
             Role<?> role) {
-        this.lane = lane;
+        this.ioThread = ioThread;
         this.changes = changes;
         this.loop = loop;
         this.settings = settings;
@@ -93,11 +93,12 @@ public final class SupervisedSession {
     public static SupervisedSession publishing(
             ConnectionLog changes,
             EventLoop loop,
-            Lane lane,
+            IoThread ioThread,
             Supplier<SessionSettings> settings,
             BackOff backOff,
             SessionListener<PublishingConnection> listener) {
-        return new SupervisedSession(changes, loop, lane, settings, backOff, new Role<>(lane::publisher, listener));
+        return new SupervisedSession(
+                changes, loop, ioThread, settings, backOff, new Role<>(ioThread::publisher, listener));
     }
 
     /**
@@ -108,16 +109,16 @@ public final class SupervisedSession {
     public static SupervisedSession subscribing(
             ConnectionLog changes,
             EventLoop loop,
-            Lane lane,
+            IoThread ioThread,
             Supplier<SessionSettings> settings,
             @Nullable SessionMember member,
             ReceiveBudget budget,
             BackOff backOff,
             SessionListener<SubscribingConnection> listener,
             MessageListener messages) {
-        Role<SubscribingConnection> role =
-                new Role<>((current, events) -> lane.subscriber(current, member, budget, events, messages), listener);
-        return new SupervisedSession(changes, loop, lane, settings, backOff, role);
+        Role<SubscribingConnection> role = new Role<>(
+                (current, events) -> ioThread.subscriber(current, member, budget, events, messages), listener);
+        return new SupervisedSession(changes, loop, ioThread, settings, backOff, role);
     }
 
     /** Replaces the pending back-off delay; for a listener that knows why the connection closed. */
@@ -253,7 +254,7 @@ public final class SupervisedSession {
         rotation += position - Math.floorMod(rotation, inUse.servers().size());
         Duration interval = inUse.broker().link().primaryRetry();
         if (position > 0 && interval != null) {
-            probe = new PrimaryProbe(loop, lane, inUse, interval, primaryAvailable);
+            probe = new PrimaryProbe(loop, ioThread, inUse, interval, primaryAvailable);
             probe.start();
         }
     }

@@ -176,18 +176,18 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     /**
      * How it keeps its messages.
      *
-     * @param heir gets what limits give up where that is kept; null while it is opened: they wait for it then
+     * @param evictionHandler gets what limits give up where that is kept; null while it is opened: they wait for it then
      */
-    PartitionSettings partitionSettings(@Nullable BiConsumer<StoredMessage, DropReason> heir) {
+    PartitionSettings partitionSettings(@Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
         MessageQueueSettings settings = definition.settings();
         boolean kept = settings.deadLetterLimits();
-        QueueLimits limits = kept && heir == null
+        QueueLimits limits = kept && evictionHandler == null
                 ? QueueLimits.NONE
                 : new QueueLimits(
                         settings.maxMessages(),
                         settings.maxMessageBytes(),
                         settings.retention().toMillis(),
-                        kept ? heir : null);
+                        kept ? evictionHandler : null);
         return PartitionSettings.ofQueue(settings.lastValue(), true, limits)
                 .preferring(Priority.of(settings, environment.publisher()));
     }

@@ -82,7 +82,7 @@ final class MessageQueue implements Running {
         this.store = store;
         this.context = context;
         MessageQueueSettings settings = managed.definition().settings();
-        loop = context.network().lane().loopOfQueue(managed.name(), "dispatch", context.nanoTime());
+        loop = context.network().nextIoThread().loopOfQueue(managed.name(), "dispatch", context.nanoTime());
         runtime = new SessionRuntime(loop, context.network(), context.clock(), managed.lease());
         enqueued = new EnqueueCounter(managed.name(), managed.counters, (message, latency) -> {}, context.nanoTime());
         // Keeps message IDs unique across restarts.

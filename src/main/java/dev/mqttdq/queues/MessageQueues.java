@@ -3,7 +3,7 @@ package dev.mqttdq.queues;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.egress.DeadLetter;
-import dev.mqttdq.egress.KeptMessages;
+import dev.mqttdq.egress.QueueContents;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.Instances.Destination;
 import java.util.List;
@@ -41,7 +41,7 @@ public interface MessageQueues {
     List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters);
 
     /** The messages of a queue; fails where it does not run. */
-    KeptMessages kept(String name);
+    QueueContents kept(String name);
 
     /** Who consumes a queue. */
     List<ConsumerView> consumers(String name);

@@ -9,7 +9,7 @@ import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.egress.DeadLetter;
-import dev.mqttdq.egress.KeptMessages;
+import dev.mqttdq.egress.QueueContents;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
@@ -258,7 +258,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public KeptMessages kept(String name) {
+    public QueueContents kept(String name) {
         return running(name);
     }
 

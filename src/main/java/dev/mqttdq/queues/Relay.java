@@ -76,8 +76,8 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
             LongSupplier nanoTime) {
         topic = wish.topic();
         consumer = wish.consumer();
-        Network.Lane lane = network.lane();
-        loop = lane.loopOfQueue(topic.name(), "relay", nanoTime);
+        Network.IoThread ioThread = network.nextIoThread();
+        loop = ioThread.loopOfQueue(topic.name(), "relay", nanoTime);
         boolean tls = !entrance.certificates().isEmpty();
         BrokerSettings other = new BrokerSettings(
                 "instance",
@@ -107,7 +107,7 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
         session = SupervisedSession.subscribing(
                 changes,
                 loop,
-                lane,
+                ioThread,
                 () -> settings,
                 null,
                 held,

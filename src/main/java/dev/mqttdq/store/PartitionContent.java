@@ -32,8 +32,8 @@ final class PartitionContent {
     private final SettledOffsets settled;
     private final PartitionLog log;
     private final PendingSettlements unrecorded = new PendingSettlements();
-    private final HandedOutMessages handOut;
-    private final LimitKeeper limits;
+    private final DispatchedMessages handOut;
+    private final LimitEnforcer limits;
     private final InstantSource clock;
     private final StallWatch stalls;
     private PartitionSettings settings;
@@ -53,11 +53,11 @@ final class PartitionContent {
         this.id = context.id();
         this.log = log;
         this.settled = log.settled();
-        this.handOut = new HandedOutMessages(settled);
+        this.handOut = new DispatchedMessages(settled);
         this.settings = settings;
         this.clock = context.clock();
         this.stalls = context.stalls();
-        this.limits = new LimitKeeper(this, clock, settings.limits());
+        this.limits = new LimitEnforcer(this, clock, settings.limits());
     }
 
     /** Other limits, at once; another use and other priorities with the next {@link #index}. */
@@ -162,7 +162,7 @@ final class PartitionContent {
         return log.totals();
     }
 
-    int handedOut() {
+    int dispatched() {
         return handOut.size();
     }
 
@@ -170,7 +170,7 @@ final class PartitionContent {
         return unrecorded;
     }
 
-    LimitKeeper limits() {
+    LimitEnforcer limits() {
         return limits;
     }
 
@@ -201,10 +201,10 @@ final class PartitionContent {
         int passed = 0;
         while (batch.size() < maxMessages && !passing) {
             long place = handOut.due(log.endOffset());
-            if (HandedOutMessages.offset(place) >= log.endOffset()) {
+            if (DispatchedMessages.offset(place) >= log.endOffset()) {
                 return;
             }
-            StoredRecord due = record(HandedOutMessages.offset(place));
+            StoredRecord due = record(DispatchedMessages.offset(place));
             if (due == null) {
                 continue;
             }
@@ -241,13 +241,13 @@ final class PartitionContent {
 
     /** How long until a message is due without anything having changed, in nanoseconds. */
     long nextDueNanos() {
-        return passing ? 0 : LimitKeeper.nanosUntil(handOut.nextLetGoMillis(), clock);
+        return passing ? 0 : LimitEnforcer.nanosUntil(handOut.nextLetGoMillis(), clock);
     }
 
-    /** Ends what limits do not allow any more, or has the heir do so; does nothing where that has enough. */
+    /** Ends what limits do not allow any more, or has the evictionHandler do so; does nothing where that has enough. */
     private void giveUp(StoredRecord record, DropReason reason) {
-        BiConsumer<StoredMessage, DropReason> heir = limits.heir();
-        if (heir == null) {
+        BiConsumer<StoredMessage, DropReason> evictionHandler = limits.evictionHandler();
+        if (evictionHandler == null) {
             drop(record, reason);
             return;
         }
@@ -255,7 +255,7 @@ final class PartitionContent {
         if (message != null) {
             handOut.give(record.offset(), record);
             limits.inherited(record);
-            heir.accept(message, reason);
+            evictionHandler.accept(message, reason);
         }
     }
 
@@ -326,7 +326,7 @@ final class PartitionContent {
 
     /** Ends a message that is handed out; does nothing for any other. */
     void settle(long offset, Settlement settlement) {
-        HandedOutMessages.Held message = handOut.end(offset);
+        DispatchedMessages.Held message = handOut.end(offset);
         if (message != null) {
             end(offset, message.bytes());
             unrecorded.add(settlement, 1, 0);
@@ -335,11 +335,11 @@ final class PartitionContent {
 
     /** Makes a message that is handed out due again, or ends it where it is outdated; does nothing for any other. */
     void release(long offset, boolean byTurns) {
-        HandedOutMessages.Held message = handOut.get(offset);
+        DispatchedMessages.Held message = handOut.get(offset);
         if (message == null) {
             return;
         }
-        boolean tooOld = limits.heir() == null && limits.isTooOld(message.arrivedAtMillis());
+        boolean tooOld = limits.evictionHandler() == null && limits.isTooOld(message.arrivedAtMillis());
         if (tooOld || message.superseded()) {
             settle(offset, Settlement.dropped(tooOld ? DropReason.TOO_OLD : DropReason.REPLACED));
         } else {
@@ -375,7 +375,7 @@ final class PartitionContent {
         if (oldest >= log.endOffset()) {
             oldestArrivalMillis = 0;
         } else if (oldest != oldestOffset || oldestArrivalMillis == 0) {
-            HandedOutMessages.Held known = handOut.get(oldest);
+            DispatchedMessages.Held known = handOut.get(oldest);
             StoredRecord record = known == null ? record(oldest) : null;
             if (known != null) {
                 oldestArrivalMillis = known.arrivedAtMillis();

@@ -3,11 +3,11 @@ package dev.mqttdq.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition at one moment; consistent in itself. {@code buffered + handedOut} messages are on disk and have no recorded
+ * A partition at one moment; consistent in itself. {@code buffered + dispatched} messages are on disk and have no recorded
  * end yet; of them, {@code messages} have no end at all, {@code inflight} of these being handed out.
  *
  * @param buffered messages on disk, not handed out, whose end is not yet recorded on disk
- * @param handedOut messages handed out whose end is not yet recorded on disk
+ * @param dispatched messages handed out whose end is not yet recorded on disk
  * @param messages messages that have not ended
  * @param inflight messages handed out that have not ended
  * @param deferred those of {@code buffered} that are {@linkplain PartitionQueue#defer deferred}
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record PartitionSnapshot(
         long buffered,
-        long handedOut,
+        long dispatched,
         long messages,
         long inflight,
         long deferred,
@@ -34,7 +34,7 @@ public record PartitionSnapshot(
     PartitionSnapshot brokenBy(String cause) {
         return new PartitionSnapshot(
                 buffered,
-                handedOut,
+                dispatched,
                 messages,
                 inflight,
                 deferred,

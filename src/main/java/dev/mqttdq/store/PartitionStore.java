@@ -109,10 +109,10 @@ final class PartitionStore {
     PartitionSnapshot snapshot(@Nullable String failure) {
         Totals left = log.totals();
         return new PartitionSnapshot(
-                left.messages() - content.handedOut() + unrecorded.buffered(),
-                content.handedOut() + unrecorded.handedOut(),
+                left.messages() - content.dispatched() + unrecorded.buffered(),
+                content.dispatched() + unrecorded.dispatched(),
                 left.messages(),
-                content.handedOut(),
+                content.dispatched(),
                 content.deferred(),
                 log.settled().gaps(),
                 log.storedBytes(),

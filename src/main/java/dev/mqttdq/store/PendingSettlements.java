@@ -8,32 +8,32 @@ final class PendingSettlements {
 
     private final Map<Settlement, Long> ended = new HashMap<>();
     private long buffered;
-    private long handedOut;
+    private long dispatched;
 
     /** Adds messages, of which so many had been handed out. */
     void add(Settlement settlement, long countHandedOut, long countBuffered) {
         ended.merge(settlement, countHandedOut + countBuffered, Long::sum);
-        handedOut += countHandedOut;
+        dispatched += countHandedOut;
         buffered += countBuffered;
     }
 
     boolean isEmpty() {
-        return buffered + handedOut == 0;
+        return buffered + dispatched == 0;
     }
 
     long buffered() {
         return buffered;
     }
 
-    long handedOut() {
-        return handedOut;
+    long dispatched() {
+        return dispatched;
     }
 
     PendingSettlements copy() {
         PendingSettlements copy = new PendingSettlements();
         copy.ended.putAll(ended);
         copy.buffered = buffered;
-        copy.handedOut = handedOut;
+        copy.dispatched = dispatched;
         return copy;
     }
 
@@ -45,6 +45,6 @@ final class PendingSettlements {
             ended.remove(settlement, 0L);
         });
         buffered -= covered.buffered;
-        handedOut -= covered.handedOut;
+        dispatched -= covered.dispatched;
     }
 }

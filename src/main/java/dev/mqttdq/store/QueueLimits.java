@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * @param maxMessageBytes most bytes of their records: topic, payload, properties and key, 22 bytes for each message
  *     and up to 8 for each property and key; what {@link PartitionSnapshot#liveBytes} shows
  * @param retentionMillis how long after its arrival a message is kept and handed out, by the wall clock, in milliseconds
- * @param heir gets what is to go, with the reason, and settles it as if it had been handed out to it; called on the partition's
+ * @param evictionHandler gets what is to go, with the reason, and settles it as if it had been handed out to it; called on the partition's
  *     thread. Null: it ends at once.
  */
 public record QueueLimits(
         long maxMessages,
         long maxMessageBytes,
         long retentionMillis,
-        @Nullable BiConsumer<StoredMessage, DropReason> heir) {
+        @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
 
     /** Keeps everything. */
     public static final QueueLimits NONE = new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);

@@ -5,7 +5,7 @@ import dev.mqttdq.bridge.BridgeSnapshot;
 import dev.mqttdq.bridge.TestMessage;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.egress.DeadLetters;
-import dev.mqttdq.egress.KeptMessages;
+import dev.mqttdq.egress.QueueContents;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.LogId;
@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Knows the bridges that a test made up; writes down what it is asked to do. */
-final class FakeOperations implements BridgeOperations, KeptMessages {
+final class FakeOperations implements BridgeOperations, QueueContents {
 
     static final OrphanQueue ORPHAN = new OrphanQueue("old", new LogId("/data/emqx_bridge_mqtt_dq/old"), 4_096);
 
@@ -81,7 +81,7 @@ final class FakeOperations implements BridgeOperations, KeptMessages {
 
     /** All bridges have the same. */
     @Override
-    public KeptMessages kept(String bridge) {
+    public QueueContents kept(String bridge) {
         if (!isConfigured(bridge)) {
             throw new UnknownBridgeException(bridge);
         }

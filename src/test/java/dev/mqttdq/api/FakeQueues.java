@@ -5,7 +5,7 @@ import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.DeadLetters;
-import dev.mqttdq.egress.KeptMessages;
+import dev.mqttdq.egress.QueueContents;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.ConsumerView;
 import dev.mqttdq.queues.Instances.Destination;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
 /** The real registry in a directory of its own, but no messages: queues do as a test says. */
-public final class FakeQueues implements MessageQueues, KeptMessages, AutoCloseable {
+public final class FakeQueues implements MessageQueues, QueueContents, AutoCloseable {
 
     private static final QueueStats NOTHING = new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null);
 
@@ -101,7 +101,7 @@ public final class FakeQueues implements MessageQueues, KeptMessages, AutoClosea
 
     /** All queues have the same. */
     @Override
-    public KeptMessages kept(String name) {
+    public QueueContents kept(String name) {
         if (find(name).isEmpty()) {
             throw new QueueRefusedException(QueueRefusedException.Kind.NOT_FOUND, "Message queue not found");
         }

@@ -34,8 +34,8 @@ class ConnectorSnapshotTest {
     void countsAsInflightWhatIsHandedOutAndNotInTheBacklog() {
         ConnectorSnapshot connector = connectorRow(0, Status.CONNECTED, 5, 1, 0, null);
 
-        assertThat(connector.handedOut(7)).isEqualTo(connectorRow(0, Status.CONNECTED, 5, 2, 0, null));
-        assertThat(connector.handedOut(3)).isEqualTo(connectorRow(0, Status.CONNECTED, 3, 0, 0, null));
+        assertThat(connector.withDispatched(7)).isEqualTo(connectorRow(0, Status.CONNECTED, 5, 2, 0, null));
+        assertThat(connector.withDispatched(3)).isEqualTo(connectorRow(0, Status.CONNECTED, 3, 0, 0, null));
     }
 
     private static Status sum(Status one, Status other) {

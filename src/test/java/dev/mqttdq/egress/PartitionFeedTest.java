@@ -74,9 +74,9 @@ class PartitionFeedTest {
         assertThat(take(1)).containsExactly("0t0");
         // The first batch, and one more as soon as less than a batch is here.
         await().until(() -> onLoop(feed::backlog) == 2 * BATCH - 1);
-        assertThat(queue.handedOut()).hasSize(2 * BATCH);
+        assertThat(queue.dispatched()).hasSize(2 * BATCH);
         run(() -> feed.replenish(BATCH));
-        assertThat(queue.handedOut()).hasSize(2 * BATCH);
+        assertThat(queue.dispatched()).hasSize(2 * BATCH);
     }
 
     @Test
@@ -277,7 +277,7 @@ class PartitionFeedTest {
                     return feed.isExhausted();
                 }));
 
-        assertThat(queue.handedOut().size()).isBetween(bound, bound + 2 * large);
+        assertThat(queue.dispatched().size()).isBetween(bound, bound + 2 * large);
     }
 
     @ParameterizedTest

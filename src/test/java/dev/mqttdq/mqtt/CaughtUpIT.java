@@ -24,7 +24,7 @@ class CaughtUpIT {
                 ScriptedPeer peer = ScriptedPeer.started()) {
             SessionSettings settings = TestSessions.at(peer.port(), SslSettings.OFF, version, 100);
             SubscribingConnection connection =
-                    network.lane().dedicated(settings, new ReceiveBudget(() -> 1 << 20), listener, listener);
+                    network.nextIoThread().dedicated(settings, new ReceiveBudget(() -> 1 << 20), listener, listener);
             connection.connect();
             await().until(() -> listener.connected.getCount() == 0);
             assertThat(connection.isCaughtUp()).isTrue();

@@ -179,7 +179,7 @@ class FailedAttemptsIT {
         return SupervisedSession.publishing(
                 new ConnectionLog(clientId, loop::nanoTime),
                 loop,
-                network.lane(),
+                network.nextIoThread(),
                 () -> settings,
                 new BackOff(Duration.ofMillis(1), Duration.ofMillis(1), new Random(1)),
                 counting);

@@ -25,7 +25,7 @@ class GracefulCloseIT {
                 try (Network network = new Network()) {
                     CompletableFuture<Connack> accepted = new CompletableFuture<>();
                     SessionSettings s = TestSessions.at(broker.port(), SslSettings.OFF, ProtocolVersion.V5, 0);
-                    PublishingConnection connection = network.lane()
+                    PublishingConnection connection = network.nextIoThread()
                             .publisher(
                                     SessionSettings.ofPublisher(s.broker(), s.version(), "c" + i, s.keepalive()),
                                     new SessionListener<>() {

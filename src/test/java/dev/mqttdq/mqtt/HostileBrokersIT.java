@@ -144,7 +144,7 @@ class HostileBrokersIT {
             SslSettings ssl = new SslSettings(tls, Verify.VERIFY_NONE, null, null, null, null, null);
             int port = ((InetSocketAddress) server.localAddress()).getPort();
             SessionSettings settings = TestSessions.at(port, ssl, ProtocolVersion.V5, 100);
-            connection = network.lane().dedicated(settings, new ReceiveBudget(() -> 1 << 20), this, this);
+            connection = network.nextIoThread().dedicated(settings, new ReceiveBudget(() -> 1 << 20), this, this);
             connection.connect();
         }
 

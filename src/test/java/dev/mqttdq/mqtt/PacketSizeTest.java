@@ -69,7 +69,7 @@ class PacketSizeTest {
     private static PublishingConnection connect(Network network, ScriptedPeer peer) throws Exception {
         SessionSettings settings = TestSessions.at(peer.port(), SslSettings.OFF, ProtocolVersion.V5, 0);
         CompletableFuture<Connack> connected = new CompletableFuture<>();
-        PublishingConnection connection = network.lane()
+        PublishingConnection connection = network.nextIoThread()
                 .publisher(settings, new SessionListener<PublishingConnection>() {
                     @Override
                     public void connected(PublishingConnection accepted, Connack connack) {

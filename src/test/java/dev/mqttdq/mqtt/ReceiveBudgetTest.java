@@ -23,7 +23,7 @@ class ReceiveBudgetTest {
 
     @Test
     void tellsTheReaderOnceThereIsRoomAgain() {
-        handOver.tell(told::incrementAndGet);
+        handOver.setListener(told::incrementAndGet);
         handOver.take(250);
         assertThat(handOver.isFull()).isTrue();
 
@@ -38,8 +38,8 @@ class ReceiveBudgetTest {
 
     @Test
     void tellsThePresentReaderOnly() {
-        handOver.tell(told::incrementAndGet);
-        handOver.tell(() -> {});
+        handOver.setListener(told::incrementAndGet);
+        handOver.setListener(() -> {});
         handOver.take(100);
 
         handOver.release(100);
@@ -49,7 +49,7 @@ class ReceiveBudgetTest {
 
     @Test
     void tellsTheReaderThatItIsShut() {
-        handOver.tell(told::incrementAndGet);
+        handOver.setListener(told::incrementAndGet);
         assertThat(handOver.isShut()).isFalse();
         handOver.shut();
 

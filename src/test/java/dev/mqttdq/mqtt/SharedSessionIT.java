@@ -91,7 +91,9 @@ class SharedSessionIT {
         }
 
         SubscribingConnection join() {
-            network.lane().subscriber(settings(), this, budget, this, this).connect();
+            network.nextIoThread()
+                    .subscriber(settings(), this, budget, this, this)
+                    .connect();
             return outcome(connected);
         }
 
@@ -133,7 +135,7 @@ class SharedSessionIT {
 
     private Events<PublishingConnection> publisher() {
         Events<PublishingConnection> events = new Events<>();
-        network.lane().publisher(settings(), events).connect();
+        network.nextIoThread().publisher(settings(), events).connect();
         return events;
     }
 

@@ -54,7 +54,7 @@ class DispatcherTest {
         queue.publish(WINDOW + 3);
 
         assertThat(client.received).hasSize(WINDOW);
-        assertThat(queue.store.handedOut()).hasSize(WINDOW);
+        assertThat(queue.store.dispatched()).hasSize(WINDOW);
         client.acknowledge(4);
         assertThat(client.received).hasSize(WINDOW + 1);
     }
@@ -329,7 +329,7 @@ class DispatcherTest {
         a.reject(0);
 
         assertThat(queue.store.settled()).isEmpty();
-        assertThat(queue.store.handedOut()).containsExactly(0L);
+        assertThat(queue.store.dispatched()).containsExactly(0L);
         a.ready(5);
         queue.publish(1);
         assertThat(a.received).hasSize(1);
@@ -387,12 +387,12 @@ class DispatcherTest {
         Client client = queue.client("a");
         client.capacity = 2;
         queue.publish(8);
-        assertThat(queue.store.handedOut()).containsExactly(0L, 1L);
+        assertThat(queue.store.dispatched()).containsExactly(0L, 1L);
         assertThat(queue.store.due()).hasSize(6);
 
         client.ready(3);
         assertThat(client.offsets()).containsExactly(0L, 1L, 2L, 3L, 4L);
-        assertThat(queue.store.handedOut()).hasSize(5);
+        assertThat(queue.store.dispatched()).hasSize(5);
     }
 
     @Test

@@ -48,7 +48,7 @@ class MessageQueueModelTest extends EngineContract {
     /** What the queue should hold, by the plainest rules. */
     private static final class Model {
         final TreeMap<Long, Message> live = new TreeMap<>();
-        final TreeSet<Long> handedOut = new TreeSet<>();
+        final TreeSet<Long> dispatched = new TreeSet<>();
         final TreeSet<Long> superseded = new TreeSet<>();
         /** Given back to be tried again, in that order. */
         final List<Long> retried = new ArrayList<>();
@@ -75,7 +75,7 @@ class MessageQueueModelTest extends EngineContract {
         }
 
         private void supersede(long offset) {
-            if (handedOut.contains(offset)) {
+            if (dispatched.contains(offset)) {
                 superseded.add(offset);
             } else {
                 live.remove(offset);
@@ -84,12 +84,12 @@ class MessageQueueModelTest extends EngineContract {
 
         void end(long offset) {
             live.remove(offset);
-            handedOut.remove(offset);
+            dispatched.remove(offset);
             superseded.remove(offset);
         }
 
         void release(long offset) {
-            handedOut.remove(offset);
+            dispatched.remove(offset);
             if (superseded.remove(offset)) {
                 live.remove(offset);
             }
@@ -113,12 +113,12 @@ class MessageQueueModelTest extends EngineContract {
                 }
             }
             superseded.clear();
-            handedOut.clear();
+            dispatched.clear();
             rewind();
         }
 
         void rewind() {
-            List.copyOf(handedOut).forEach(this::release);
+            List.copyOf(dispatched).forEach(this::release);
             retried.clear();
             neverHandedOut = 0;
         }
@@ -135,7 +135,7 @@ class MessageQueueModelTest extends EngineContract {
                 retriedNext = released ? retriedNext : !retry;
                 long offset = retry ? retried.remove(0) : others.get(0);
                 neverHandedOut = Math.max(neverHandedOut, offset + 1);
-                handedOut.add(offset);
+                dispatched.add(offset);
                 batch.add(offset);
             }
             return batch;
@@ -154,7 +154,7 @@ class MessageQueueModelTest extends EngineContract {
 
         List<Long> due() {
             return live.keySet().stream()
-                    .filter(offset -> !handedOut.contains(offset))
+                    .filter(offset -> !dispatched.contains(offset))
                     .toList();
         }
     }
@@ -241,7 +241,7 @@ class MessageQueueModelTest extends EngineContract {
     private static void settleOrRelease(QueueFixture queue, Model model, Random random) {
         List<Long> released = new ArrayList<>();
         Set<Long> retried = new HashSet<>();
-        for (long offset : List.copyOf(model.handedOut)) {
+        for (long offset : List.copyOf(model.dispatched)) {
             switch (random.nextInt(5)) {
                 case 0, 1 -> {
                     queue.queue.settle(offset, Settlement.PUBLISHED);
@@ -272,7 +272,7 @@ class MessageQueueModelTest extends EngineContract {
     private static void holdAgainst(QueueFixture queue, Model model) {
         PartitionSnapshot snapshot = queue.settledSnapshot();
         assertThat(snapshot.messages()).isEqualTo(model.live.size());
-        assertThat(snapshot.inflight()).isEqualTo(model.handedOut.size());
+        assertThat(snapshot.inflight()).isEqualTo(model.dispatched.size());
         assertThat(snapshot.problem()).isNull();
         assertThat(queue.counters.enqueue() - queue.counters.dequeue()).isEqualTo(model.live.size());
         assertThat(queue.counters.drop(DropReason.CORRUPT)).isZero();

@@ -72,7 +72,7 @@ class OverflowTest {
 
             appendNumbered(queue, 100, 6_000);
             PartitionSnapshot snapshot = queue.settledSnapshot();
-            assertThat(snapshot.handedOut()).isEqualTo(32);
+            assertThat(snapshot.dispatched()).isEqualTo(32);
             assertThat(queue.counters.drop()).isEqualTo(6_000 - 32 - snapshot.buffered());
 
             queue.queue.rewind();

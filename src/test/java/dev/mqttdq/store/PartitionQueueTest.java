@@ -141,8 +141,8 @@ class PartitionQueueTest extends EngineContract {
             assertThat(queue.counters.enqueue()).isEqualTo(3);
             assertThat(queue.counters.publish()).isEqualTo(1);
             assertThat(queue.counters.drop(DropReason.EXPIRED)).isEqualTo(1);
-            await().untilAsserted(
-                            () -> assertThat(queue.queue.snapshot().handedOut()).isEqualTo(1));
+            await().untilAsserted(() ->
+                    assertThat(queue.queue.snapshot().dispatched()).isEqualTo(1));
         }
     }
 
@@ -152,8 +152,8 @@ class PartitionQueueTest extends EngineContract {
             queue.append("one", "two", "three");
             queue.take(1);
 
-            await().untilAsserted(
-                            () -> assertThat(queue.queue.snapshot().handedOut()).isEqualTo(1));
+            await().untilAsserted(() ->
+                    assertThat(queue.queue.snapshot().dispatched()).isEqualTo(1));
             PartitionSnapshot snapshot = queue.queue.snapshot();
             assertThat(snapshot.buffered()).isEqualTo(2);
             assertThat(snapshot.liveBytes()).isPositive();

@@ -175,7 +175,7 @@ class PreferredMessagesTest extends EngineContract {
     void behavesLikeASortedList(long seed) {
         Random random = new Random(seed);
         TreeMap<Long, BridgeMessage> live = new TreeMap<>();
-        Set<Long> handedOut = new HashSet<>();
+        Set<Long> dispatched = new HashSet<>();
         long next = 0;
         QueueFixture queue = open();
         try {
@@ -189,8 +189,8 @@ class PreferredMessagesTest extends EngineContract {
                     }
                     case 3 -> now.addAndGet(random.nextInt(5_000));
                     case 4 ->
-                        List.copyOf(handedOut).forEach(offset -> {
-                            handedOut.remove(offset);
+                        List.copyOf(dispatched).forEach(offset -> {
+                            dispatched.remove(offset);
                             if (random.nextBoolean()) {
                                 live.remove(offset);
                                 queue.queue.settle(offset, Settlement.PUBLISHED);
@@ -200,7 +200,7 @@ class PreferredMessagesTest extends EngineContract {
                         });
                     default -> {
                         List<Long> due = live.entrySet().stream()
-                                .filter(entry -> !handedOut.contains(entry.getKey()))
+                                .filter(entry -> !dispatched.contains(entry.getKey()))
                                 .filter(entry -> entry.getValue().heldUntilMillis() <= now.get())
                                 .sorted(Comparator.comparing(entry -> -FIRST_DIGIT.applyAsInt(entry.getValue())))
                                 .limit(1 + random.nextInt(5))
@@ -210,7 +210,7 @@ class PreferredMessagesTest extends EngineContract {
                             assertThat(queue.take(due.size()))
                                     .extracting(StoredMessage::offset)
                                     .isEqualTo(due);
-                            handedOut.addAll(due);
+                            dispatched.addAll(due);
                         }
                     }
                 }

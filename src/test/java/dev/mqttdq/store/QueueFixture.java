@@ -134,7 +134,7 @@ public final class QueueFixture implements AutoCloseable {
         fetch(Long.MAX_VALUE);
         return Awaitility.await()
                 .pollInterval(Duration.ofMillis(2))
-                .until(queue::snapshot, snapshot -> snapshot.messages() == snapshot.buffered() + snapshot.handedOut());
+                .until(queue::snapshot, snapshot -> snapshot.messages() == snapshot.buffered() + snapshot.dispatched());
     }
 
     /**

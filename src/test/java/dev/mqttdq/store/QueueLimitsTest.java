@@ -55,7 +55,7 @@ class QueueLimitsTest extends EngineContract {
     void neverDropsWhatIsHandedOutButCountsIt() {
         try (QueueFixture queue = open(new QueueLimits(10, NEVER, NEVER))) {
             append(queue, 0, 10);
-            List<StoredMessage> handedOut = queue.take(8);
+            List<StoredMessage> dispatched = queue.take(8);
 
             append(queue, 10, 20);
 
@@ -63,7 +63,7 @@ class QueueLimitsTest extends EngineContract {
             assertThat(snapshot.inflight()).isEqualTo(8);
             assertThat(snapshot.messages()).isEqualTo(10);
             assertThat(numbers(queue.takeAll())).containsExactly(18, 19);
-            queue.publish(handedOut);
+            queue.publish(dispatched);
             assertThat(queue.settledSnapshot().messages()).isEqualTo(2);
         }
     }
@@ -72,11 +72,11 @@ class QueueLimitsTest extends EngineContract {
     void dropsWhatIsReleasedBeyondThem() {
         try (QueueFixture queue = open(new QueueLimits(2, NEVER, NEVER))) {
             append(queue, 0, 2);
-            List<StoredMessage> handedOut = queue.take(2);
+            List<StoredMessage> dispatched = queue.take(2);
             queue.queue.reconfigure(settings(new QueueLimits(1, NEVER, NEVER)));
             assertThat(queue.settledSnapshot().messages()).isEqualTo(2);
 
-            queue.queue.release(handedOut.get(1).offset());
+            queue.queue.release(dispatched.get(1).offset());
 
             assertThat(queue.settledSnapshot().messages()).isEqualTo(1);
             assertThat(queue.counters.drop(DropReason.LIMIT)).isEqualTo(1);
@@ -167,13 +167,13 @@ class QueueLimitsTest extends EngineContract {
     void leavesWhatIsHandedOutUntilItIsReleased() {
         try (QueueFixture queue = open(new QueueLimits(NEVER, NEVER, 1_000))) {
             append(queue, 0, 2);
-            List<StoredMessage> handedOut = queue.take(2);
+            List<StoredMessage> dispatched = queue.take(2);
             now.addAndGet(5_000);
             append(queue, 2, 3);
             assertThat(queue.settledSnapshot().messages()).isEqualTo(3);
 
-            queue.queue.settle(handedOut.get(0).offset(), Settlement.PUBLISHED);
-            queue.queue.release(handedOut.get(1).offset());
+            queue.queue.settle(dispatched.get(0).offset(), Settlement.PUBLISHED);
+            queue.queue.release(dispatched.get(1).offset());
 
             assertThat(numbers(queue.takeAll())).containsExactly(2);
             assertThat(queue.counters.publish()).isEqualTo(1);

@@ -39,13 +39,13 @@ class QueueModelTest {
     /** What the queue should hold. */
     private static final class Model {
         final TreeMap<Long, String> unsettled = new TreeMap<>();
-        final TreeMap<Long, String> handedOut = new TreeMap<>();
+        final TreeMap<Long, String> dispatched = new TreeMap<>();
         long next;
         long published;
 
         List<String> due() {
             TreeMap<Long, String> due = new TreeMap<>(unsettled);
-            due.keySet().removeAll(handedOut.keySet());
+            due.keySet().removeAll(dispatched.keySet());
             return List.copyOf(due.values());
         }
     }
@@ -65,7 +65,7 @@ class QueueModelTest {
                     case 6, 7 -> settle(queue, model, random);
                     case 8 -> {
                         queue.queue.rewind();
-                        model.handedOut.clear();
+                        model.dispatched.clear();
                     }
                     default -> {
                         if (random.nextBoolean()) {
@@ -73,7 +73,7 @@ class QueueModelTest {
                         } else {
                             directory = crash(queue, model, directory);
                         }
-                        model.handedOut.clear();
+                        model.dispatched.clear();
                         model.published = 0;
                         queue = QueueFixture.open(directory, SETTINGS);
                     }
@@ -106,14 +106,14 @@ class QueueModelTest {
                 .isNotEmpty()
                 .extracting(m -> QueueFixture.text(m).trim())
                 .isEqualTo(due.subList(0, batch.size()));
-        batch.forEach(m -> model.handedOut.put(m.offset(), QueueFixture.text(m).trim()));
+        batch.forEach(m -> model.dispatched.put(m.offset(), QueueFixture.text(m).trim()));
     }
 
     private static void settle(QueueFixture queue, Model model, Random random) {
-        for (long offset : List.copyOf(model.handedOut.keySet())) {
+        for (long offset : List.copyOf(model.dispatched.keySet())) {
             if (random.nextInt(3) > 0) {
                 queue.queue.settle(offset, Settlement.PUBLISHED);
-                model.handedOut.remove(offset);
+                model.dispatched.remove(offset);
                 model.unsettled.remove(offset);
                 model.published++;
             }
@@ -133,7 +133,7 @@ class QueueModelTest {
     private static void holdAgainst(QueueFixture queue, Model model) {
         awaitRecorded(queue, model);
         PartitionSnapshot snapshot = queue.queue.snapshot();
-        assertThat(snapshot.handedOut()).isEqualTo(model.handedOut.size());
+        assertThat(snapshot.dispatched()).isEqualTo(model.dispatched.size());
         assertThat(snapshot.problem()).isNull();
         assertThat(queue.counters.drop()).isZero();
         assertThat(queue.counters.enqueue() - queue.counters.dequeue()).isEqualTo(model.unsettled.size());
@@ -142,8 +142,8 @@ class QueueModelTest {
     private static void awaitRecorded(QueueFixture queue, Model model) {
         await().pollInterval(Duration.ofMillis(2)).until(() -> {
             PartitionSnapshot snapshot = queue.queue.snapshot();
-            return snapshot.buffered() + snapshot.handedOut() == model.unsettled.size()
-                    && snapshot.handedOut() == model.handedOut.size()
+            return snapshot.buffered() + snapshot.dispatched() == model.unsettled.size()
+                    && snapshot.dispatched() == model.dispatched.size()
                     && queue.counters.publish() == model.published;
         });
     }

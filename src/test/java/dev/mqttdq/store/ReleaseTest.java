@@ -14,9 +14,9 @@ class ReleaseTest extends EngineContract {
     void makesOneMessageDueAgainBeforeAllLaterOnes() {
         try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three", "four");
-            List<StoredMessage> handedOut = queue.take(3);
+            List<StoredMessage> dispatched = queue.take(3);
 
-            queue.queue.release(handedOut.get(1).offset());
+            queue.queue.release(dispatched.get(1).offset());
 
             assertThat(queue.take(2)).extracting(QueueFixture::text).containsExactly("two", "four");
             assertThat(queue.settledSnapshot().inflight()).isEqualTo(4);
@@ -27,10 +27,10 @@ class ReleaseTest extends EngineContract {
     void keepsTheOrderOfSeveral() {
         try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three");
-            List<StoredMessage> handedOut = queue.take(3);
+            List<StoredMessage> dispatched = queue.take(3);
 
-            queue.queue.release(handedOut.get(2).offset());
-            queue.queue.release(handedOut.get(0).offset());
+            queue.queue.release(dispatched.get(2).offset());
+            queue.queue.release(dispatched.get(0).offset());
 
             assertThat(queue.take(2)).extracting(QueueFixture::text).containsExactly("one", "three");
         }
@@ -85,8 +85,8 @@ class ReleaseTest extends EngineContract {
     void isUndoneByNothingButTheNextHandOut() {
         try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three");
-            List<StoredMessage> handedOut = queue.take(2);
-            queue.queue.release(handedOut.get(0).offset());
+            List<StoredMessage> dispatched = queue.take(2);
+            queue.queue.release(dispatched.get(0).offset());
             queue.queue.rewind();
 
             assertThat(queue.takeAll()).extracting(QueueFixture::text).containsExactly("one", "two", "three");

@@ -65,10 +65,10 @@ class RetryTest extends EngineContract {
     void comesAfterWhatWasReleased() {
         try (QueueFixture queue = openQueue()) {
             queue.append("one", "two", "three", "four");
-            List<StoredMessage> handedOut = queue.take(3);
-            queue.queue.retry(handedOut.get(0).offset());
-            queue.queue.release(handedOut.get(2).offset());
-            queue.queue.release(handedOut.get(1).offset());
+            List<StoredMessage> dispatched = queue.take(3);
+            queue.queue.retry(dispatched.get(0).offset());
+            queue.queue.release(dispatched.get(2).offset());
+            queue.queue.release(dispatched.get(1).offset());
 
             assertThat(queue.take(4)).extracting(QueueFixture::text).containsExactly("two", "three", "one", "four");
         }

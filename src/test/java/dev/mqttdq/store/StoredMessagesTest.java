@@ -56,18 +56,18 @@ class StoredMessagesTest {
     void areHandedOutAllTheSameAfterSomebodyHasLooked() {
         assertThat(texts(messages().find(any -> true, 10, null))).hasSize(5);
 
-        CompletableFuture<List<StoredMessage>> handedOut = new CompletableFuture<>();
-        partitions.get(0).queue.poll(10, 1 << 20, handedOut::complete);
+        CompletableFuture<List<StoredMessage>> dispatched = new CompletableFuture<>();
+        partitions.get(0).queue.poll(10, 1 << 20, dispatched::complete);
 
-        assertThat(handedOut.join()).extracting(QueueFixture::text).containsExactly("a", "b", "c");
+        assertThat(dispatched.join()).extracting(QueueFixture::text).containsExactly("a", "b", "c");
         assertThat(texts(messages().find(any -> true, 10, null))).hasSize(5);
     }
 
     @Test
     void areDeletedWhereTheyAreNotUnderWay() {
-        CompletableFuture<List<StoredMessage>> handedOut = new CompletableFuture<>();
-        partitions.get(0).queue.poll(1, 1 << 20, handedOut::complete);
-        handedOut.join();
+        CompletableFuture<List<StoredMessage>> dispatched = new CompletableFuture<>();
+        partitions.get(0).queue.poll(1, 1 << 20, dispatched::complete);
+        dispatched.join();
         List<Place> all = messages().find(any -> true, 10, null).found().stream()
                 .map(Found::place)
                 .toList();

@@ -44,7 +44,7 @@ public final class MemoryQueue implements PartitionQueue {
     private final Set<Long> retried = new LinkedHashSet<>();
 
     private final TreeSet<Long> deferred = new TreeSet<>();
-    private final TreeSet<Long> handedOut = new TreeSet<>();
+    private final TreeSet<Long> dispatched = new TreeSet<>();
     private final Map<Long, Settlement> settled = new TreeMap<>();
     private final List<Integer> asked = new ArrayList<>();
     private final List<Runnable> notStored = new ArrayList<>();
@@ -129,13 +129,13 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     /** Offsets of messages that are handed out and have not ended. */
-    public synchronized Set<Long> handedOut() {
-        return new TreeSet<>(handedOut);
+    public synchronized Set<Long> dispatched() {
+        return new TreeSet<>(dispatched);
     }
 
     /** The payload bytes of what is handed out and has not ended. */
     public synchronized long bytesHandedOut() {
-        return handedOut.stream().mapToLong(this::bytes).sum();
+        return dispatched.stream().mapToLong(this::bytes).sum();
     }
 
     /** How messages ended, by offset. */
@@ -243,7 +243,7 @@ public final class MemoryQueue implements PartitionQueue {
             }
             (retry ? retried : due).remove(offset);
             neverHandedOut = Math.max(neverHandedOut, offset + 1);
-            handedOut.add(offset);
+            dispatched.add(offset);
             batch.add(stored(offset));
         }
         tell(() -> poll.listener.accept(batch));
@@ -269,7 +269,7 @@ public final class MemoryQueue implements PartitionQueue {
     @Override
     public synchronized void fetch(long offset, Consumer<List<StoredMessage>> listener) {
         fetches++;
-        List<StoredMessage> batch = handedOut.contains(offset) ? List.of(stored(offset)) : List.of();
+        List<StoredMessage> batch = dispatched.contains(offset) ? List.of(stored(offset)) : List.of();
         tell(() -> listener.accept(batch));
     }
 
@@ -308,7 +308,7 @@ public final class MemoryQueue implements PartitionQueue {
 
     @Override
     public synchronized void settle(long offset, Settlement settlement) {
-        if (handedOut.remove(offset)) {
+        if (dispatched.remove(offset)) {
             settled.put(offset, settlement);
         } else if (!settled.containsKey(offset)) {
             throw new AssertionError(offset + " is settled and not handed out");
@@ -349,7 +349,7 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     private void takeBack(long offset) {
-        if (!handedOut.remove(offset)) {
+        if (!dispatched.remove(offset)) {
             throw new AssertionError(offset + " is given back and not handed out");
         }
     }
@@ -358,15 +358,15 @@ public final class MemoryQueue implements PartitionQueue {
     public synchronized void rewind(Set<Long> kept) {
         open = null;
         recall(0);
-        due.addAll(handedOut);
+        due.addAll(dispatched);
         due.removeAll(kept);
-        handedOut.retainAll(kept);
+        dispatched.retainAll(kept);
     }
 
     @Override
     public synchronized PartitionSnapshot snapshot() {
         long buffered = (long) due().size() + deferred.size();
-        long inflight = handedOut.size();
+        long inflight = dispatched.size();
         return new PartitionSnapshot(
                 buffered, inflight, buffered + inflight, inflight, deferred.size(), 0, 0, 0, 0, null, false);
     }

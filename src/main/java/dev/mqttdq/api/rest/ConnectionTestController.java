@@ -13,8 +13,8 @@ import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationWriter;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.mqtt.ConnectionTrial;
-import dev.mqttdq.mqtt.ConnectionTrial.Step;
+import dev.mqttdq.mqtt.ConnectionTester;
+import dev.mqttdq.mqtt.ConnectionTester.Step;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.SessionSettings;
 import java.io.IOException;
@@ -95,7 +95,7 @@ class ConnectionTestController {
         BrokerSettings running = runningWithClientIdOf(settings);
         if (running != null && !hasSameLogin(running, settings)) {
             SessionSettings unsaved = session(settings, settings.protoVer(), settings.clientidPrefix());
-            return inTurn(() -> ConnectionTrial.runWithoutLogin(network, unsaved, nanoTime));
+            return inTurn(() -> ConnectionTester.runWithoutLogin(network, unsaved, nanoTime));
         }
         // Other settings, such as session_expiry_s = 0, would replace the running connection and could end its session.
         settings = running == null ? settings : running;
@@ -111,7 +111,7 @@ class ConnectionTestController {
                         user.map(BridgeSettings::protoVer).orElse(ProtocolVersion.V5),
                         user.map(BridgeSettings::clientidPrefix).orElse("mqtt-dq-"));
         byte[] payload = "mqtt-dq test message".getBytes(StandardCharsets.UTF_8);
-        return inTurn(() -> ConnectionTrial.run(network, session, topic, payload, nanoTime));
+        return inTurn(() -> ConnectionTester.run(network, session, topic, payload, nanoTime));
     }
 
     /** The active remote with the same exact client ID. Its server may differ, because one broker can have several addresses. */
@@ -153,7 +153,7 @@ class ConnectionTestController {
         return inTurn(() -> {
             long deadLetters = now(bridge).deadLetters();
             List<Step> steps =
-                    new ArrayList<>(ConnectionTrial.run(network, session, topic, message.payload(), nanoTime));
+                    new ArrayList<>(ConnectionTester.run(network, session, topic, message.payload(), nanoTime));
             if (steps.stream().allMatch(Step::ok)
                     && add(steps, "disk", message.stored(), "stored on disk", () -> missing(now(bridge)))) {
                 String there = "%s accepted it as %s".formatted(way.remote(), way.remoteTopic());

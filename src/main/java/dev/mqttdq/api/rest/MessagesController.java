@@ -5,7 +5,7 @@ import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.DeadLetters;
-import dev.mqttdq.egress.KeptMessages;
+import dev.mqttdq.egress.QueueContents;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.TopicFilter;
@@ -94,12 +94,12 @@ abstract class MessagesController {
     private static final int MOST = 1_000;
     private static final int SHOWN_BYTES = 4 << 10;
 
-    private final Function<String, KeptMessages> kept;
+    private final Function<String, QueueContents> kept;
 
     private final MessageExport export;
     private final MessageClock clock;
 
-    private MessagesController(Function<String, KeptMessages> kept, MessageExport export, MessageClock clock) {
+    private MessagesController(Function<String, QueueContents> kept, MessageExport export, MessageClock clock) {
         this.kept = kept;
         this.export = export;
         this.clock = clock;
@@ -169,7 +169,7 @@ abstract class MessagesController {
             @PathVariable String name,
             @RequestParam(required = false) @Nullable List<String> id,
             @RequestParam(required = false) @Nullable String topic) {
-        KeptMessages messages = kept.apply(name);
+        QueueContents messages = kept.apply(name);
         ObjectNode done = forAll("resent", messages.deadLetters().messages(), id, topic, messages::resend);
         log.info("{}: {} dead letters resent by an operator", name, done.get("resent"));
         return PluginApi.json(done);

@@ -63,12 +63,12 @@ final class LocalPublisher implements SessionListener<PublishingConnection> {
 
     /** @param settings of the connection, asked before each attempt */
     LocalPublisher(Network network, Supplier<SessionSettings> settings, LongSupplier nanoTime) {
-        Network.Lane lane = network.lane();
-        loop = lane.loopOfBridge("queue-listener", "publisher", nanoTime);
+        Network.IoThread ioThread = network.nextIoThread();
+        loop = ioThread.loopOfBridge("queue-listener", "publisher", nanoTime);
         session = SupervisedSession.publishing(
                 new ConnectionLog("queue listener", nanoTime),
                 loop,
-                lane,
+                ioThread,
                 () -> settings.get().negotiatingVersion(),
                 new BackOff(network.random()),
                 this);

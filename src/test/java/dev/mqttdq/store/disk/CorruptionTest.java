@@ -293,12 +293,12 @@ class CorruptionTest {
     void fetchesWhatWasSavedFromAFileThatIsFoundDamaged() throws IOException {
         fill();
         try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
-            List<StoredMessage> handedOut = queue.take(COUNT);
+            List<StoredMessage> dispatched = queue.take(COUNT);
             byte[] bytes = Files.readAllBytes(segments().get(1));
             Arrays.fill(bytes, bytes.length / 2, bytes.length / 2 + 5000, (byte) 1);
             Files.write(segments().get(1), bytes);
 
-            long missing = handedOut.stream()
+            long missing = dispatched.stream()
                     .filter(message -> queue.fetch(message.offset()).isEmpty())
                     .count();
 
@@ -403,7 +403,7 @@ class CorruptionTest {
     }
 
     private static boolean isEmpty(PartitionSnapshot snapshot) {
-        return snapshot.buffered() + snapshot.handedOut() == 0;
+        return snapshot.buffered() + snapshot.dispatched() == 0;
     }
 
     private static long firstOffset(Path segment) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.SslSettings;
 import dev.mqttdq.config.SslSettings.Verify;
-import dev.mqttdq.mqtt.ConnectionTrial.Step;
+import dev.mqttdq.mqtt.ConnectionTester.Step;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.Mosquitto;
 import java.nio.file.Path;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class ConnectionTrialIT {
+class ConnectionTesterIT {
 
     private final Network network = new Network();
 
@@ -76,7 +76,7 @@ class ConnectionTrialIT {
     }
 
     private List<Step> run(int port, SslSettings ssl, @Nullable String topic) {
-        return ConnectionTrial.run(
+        return ConnectionTester.run(
                 network, TestSessions.at(port, ssl, ProtocolVersion.V5, 0), topic, new byte[0], System::nanoTime);
     }
 

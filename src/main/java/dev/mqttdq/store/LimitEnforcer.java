@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  * Drops what {@link QueueLimits} allow no longer, in bounded steps. Knows when the next message becomes too old, so that
  * nothing is read before. Not thread-safe; owned by the partition's thread.
  */
-final class LimitKeeper {
+final class LimitEnforcer {
 
     /** What waits meanwhile waits some milliseconds. */
     private static final int DROPS_PER_STEP = 2_000;
-    /** So much the heir may have at a time, which holds it in memory. */
+    /** So much the evictionHandler may have at a time, which holds it in memory. */
     private static final long BYTES_PER_STEP = 4L << 20;
     /** A wall clock that is set forward is noticed so soon. */
     private static final long LONGEST_WAIT_MILLIS = Duration.ofMinutes(1).toMillis();
@@ -25,12 +25,12 @@ final class LimitKeeper {
     private QueueLimits limits;
     private long nextTooOldAt;
     private boolean unfinished;
-    /** What the heir has and has not settled: bytes by offset. */
+    /** What the evictionHandler has and has not settled: bytes by offset. */
     private final TreeMap<Long, Integer> inherited = new TreeMap<>();
 
     private long inheritedBytes;
 
-    LimitKeeper(PartitionContent content, InstantSource clock, QueueLimits limits) {
+    LimitEnforcer(PartitionContent content, InstantSource clock, QueueLimits limits) {
         this.content = content;
         this.clock = clock;
         this.limits = limits;
@@ -65,13 +65,13 @@ final class LimitKeeper {
 
     /** Who gets what is to go; null for nobody. */
     @Nullable
-    BiConsumer<StoredMessage, DropReason> heir() {
-        return limits.heir();
+    BiConsumer<StoredMessage, DropReason> evictionHandler() {
+        return limits.evictionHandler();
     }
 
-    /** Whether something may go now: an heir may have to settle what it has first. */
+    /** Whether something may go now: an evictionHandler may have to settle what it has first. */
     boolean mayGo() {
-        return limits.heir() == null || inherited.size() < DROPS_PER_STEP && inheritedBytes < BYTES_PER_STEP;
+        return limits.evictionHandler() == null || inherited.size() < DROPS_PER_STEP && inheritedBytes < BYTES_PER_STEP;
     }
 
     void inherited(StoredRecord record) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A message has a place, by which those that are due are in order: its offset, and for each step of its priority
  * 2<sup>{@value #PRIORITY_SHIFT}</sup> less. What has ended or is handed out stays where its place is noted until that is looked at.
  */
-final class HandedOutMessages {
+final class DispatchedMessages {
 
     /** So many that are retried hold up what was never handed out: each is kept in memory. */
     private static final int MOST_RETRIED = 10_000;
@@ -49,7 +49,7 @@ final class HandedOutMessages {
      */
     record Held(long place, int bytes, long arrivedAtMillis, boolean superseded) {}
 
-    HandedOutMessages(SettledOffsets settled) {
+    DispatchedMessages(SettledOffsets settled) {
         this.settled = settled;
         this.nextOffset = settled.low();
     }

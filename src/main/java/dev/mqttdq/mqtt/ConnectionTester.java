@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * Tries once to reach a broker, one thing after another, for somebody who wants to know what is wrong. Blocks, for at most four
  * times the broker's {@code connect_timeout_s}; used by one thread. Behind a proxy TLS is a part of the login.
  */
-public final class ConnectionTrial implements SessionListener<PublishingConnection> {
+public final class ConnectionTester implements SessionListener<PublishingConnection> {
 
     private final Network network;
     private final SessionSettings settings;
@@ -65,7 +65,7 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
             String detail,
             @Nullable String advice) {}
 
-    private ConnectionTrial(Network network, SessionSettings settings, LongSupplier nanoTime) {
+    private ConnectionTester(Network network, SessionSettings settings, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.network = network;
         this.settings = settings;
@@ -81,36 +81,36 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
      */
     public static List<Step> run(
             Network network, SessionSettings settings, @Nullable String topic, byte[] payload, LongSupplier nanoTime) {
-        ConnectionTrial trial = new ConnectionTrial(network, settings, nanoTime);
-        boolean connected = trial.transport()
-                && trial.step(
+        ConnectionTester tester = new ConnectionTester(network, settings, nanoTime);
+        boolean connected = tester.transport()
+                && tester.step(
                         "mqtt",
                         "Check username and password, and that the broker allows this client ID",
-                        trial::connect);
+                        tester::connect);
         if (connected && topic != null) {
-            trial.step(
+            tester.step(
                     "publish",
                     "Allow this account to publish to the topic in the broker's ACL rules",
-                    () -> trial.publish(topic, payload));
+                    () -> tester.publish(topic, payload));
         }
-        if (trial.connection != null) {
-            trial.connection.disconnect();
+        if (tester.connection != null) {
+            tester.connection.disconnect();
         }
-        return trial.steps;
+        return tester.steps;
     }
 
     /** The steps before CONNECT, for settings whose exact client ID a running connection uses with another login. */
     public static List<Step> runWithoutLogin(Network network, SessionSettings settings, LongSupplier nanoTime) {
-        ConnectionTrial trial = new ConnectionTrial(network, settings, nanoTime);
-        if (trial.transport()) {
-            trial.steps.add(new Step(
+        ConnectionTester tester = new ConnectionTester(network, settings, nanoTime);
+        if (tester.transport()) {
+            tester.steps.add(new Step(
                     "mqtt",
                     false,
                     0,
                     "not tested: a second connection with this client ID would disconnect the running one and could end its session",
                     "Save the configuration to try these settings, or test them with another clientid"));
         }
-        return trial.steps;
+        return tester.steps;
     }
 
     private boolean transport() {
@@ -223,7 +223,7 @@ public final class ConnectionTrial implements SessionListener<PublishingConnecti
     }
 
     private String connect() throws Exception {
-        connection = network.lane().tester(settings, this);
+        connection = network.nextIoThread().tester(settings, this);
         connection.connect();
         Connack connack = accepted.get();
         return "accepted; up to %d messages in flight, QoS up to %d, packets up to %,d bytes, retained messages %s"
