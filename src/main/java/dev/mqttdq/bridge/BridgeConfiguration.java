@@ -2,7 +2,7 @@ package dev.mqttdq.bridge;
 
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.egress.flow.RemoteLinks;
-import dev.mqttdq.ingress.LocalSessionNotes;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
@@ -35,7 +35,7 @@ class BridgeConfiguration {
         BridgeContext context = new BridgeContext(
                 (directory, id, settings, counters) -> queues.begin(directory, id, settings, counters, false),
                 engine,
-                new LocalSessionNotes(engine.catalog(), "local-sessions.properties"),
+                new SessionStore(engine.catalog(), "local-sessions.properties"),
                 flows,
                 meters,
                 configurations::isComplete,

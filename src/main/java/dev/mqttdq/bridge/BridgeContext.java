@@ -1,7 +1,7 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.egress.flow.RemoteLinks;
-import dev.mqttdq.ingress.LocalSessionNotes;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.store.Engine;
@@ -25,7 +25,7 @@ import java.util.function.LongSupplier;
 record BridgeContext(
         Partitions.Opener partitions,
         Engine engine,
-        LocalSessionNotes sessions,
+        SessionStore sessions,
         Flows flows,
         MeterRegistry meters,
         BooleanSupplier mayPurge,

@@ -8,7 +8,7 @@ import dev.mqttdq.egress.SendGate;
 import dev.mqttdq.egress.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RemoteLinks;
-import dev.mqttdq.ingress.SourceMonitor;
+import dev.mqttdq.ingress.session.SourceMonitor;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.mqtt.RemoteException;
 import dev.mqttdq.store.DropReason;

@@ -10,7 +10,7 @@ import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.config.Records;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.flow.Bottleneck;
-import dev.mqttdq.ingress.SourceWarning;
+import dev.mqttdq.ingress.session.SourceWarning;
 import dev.mqttdq.lifecycle.History;
 import java.time.Instant;
 import java.util.Collections;

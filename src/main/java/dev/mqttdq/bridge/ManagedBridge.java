@@ -4,10 +4,10 @@ import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.egress.flow.FlowStats;
-import dev.mqttdq.ingress.LocalSessionNotes;
-import dev.mqttdq.ingress.LocalSubscription;
-import dev.mqttdq.ingress.LocalSubscription.Instance;
-import dev.mqttdq.ingress.Selection;
+import dev.mqttdq.ingress.session.LocalSubscription;
+import dev.mqttdq.ingress.session.LocalSubscription.Instance;
+import dev.mqttdq.ingress.session.Selection;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.lifecycle.Drainable;
 import dev.mqttdq.lifecycle.Managed;
 import dev.mqttdq.lifecycle.UnitState;
@@ -210,7 +210,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         return subscription(configuration, settings(), context.sessions());
     }
 
-    static LocalSubscription subscription(Configuration now, BridgeSettings settings, LocalSessionNotes sessions) {
+    static LocalSubscription subscription(Configuration now, BridgeSettings settings, SessionStore sessions) {
         String shareGroup = now.cluster().enabled() ? now.shareGroup(settings) : null;
         LocalSubscription subscription = LocalSubscription.of(
                 settings.name(),

@@ -4,9 +4,9 @@ import dev.mqttdq.bridge.RestoreSchedule.Progress;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.ingress.IngressAdapter;
-import dev.mqttdq.ingress.IngressState;
-import dev.mqttdq.ingress.IngressState.Presence;
-import dev.mqttdq.ingress.RetainedReplay;
+import dev.mqttdq.ingress.session.IngressState;
+import dev.mqttdq.ingress.session.IngressState.Presence;
+import dev.mqttdq.ingress.session.RetainedReplay;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.Append;
@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the source's retained messages again ({@code restore_retained}) when the {@link RestoreSchedule} says so, and keeps these
+ * Forwards the source's retained messages again ({@code restore_retained}) as the {@link RestoreSchedule} decides, and keeps these
  * copies from overriding newer messages. A bridge without the setting takes part if an opposite bridge has it, because that bridge
  * must first learn what has changed at its remote.
  *
@@ -34,7 +34,7 @@ final class RetainedRestore implements RetainedReplay.Policy {
     private final SourceSessions sources;
     private final RestoreSchedule schedule;
 
-    /** Tells the copies of this run from those that an earlier one left in the queue. */
+    /** Distinguishes the copies of this run from those that an earlier one left in the queue. */
     private final String run;
 
     /** Retained messages that arrived since the last reconnect, and so reach the remote anyway. */

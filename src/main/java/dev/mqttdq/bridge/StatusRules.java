@@ -7,7 +7,7 @@ import dev.mqttdq.egress.ConnectorSnapshot.Status;
 import dev.mqttdq.egress.Problem;
 import dev.mqttdq.egress.Problem.Cause;
 import dev.mqttdq.egress.flow.Bottleneck;
-import dev.mqttdq.ingress.SourceWarning;
+import dev.mqttdq.ingress.session.SourceWarning;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.mqttdq.bridge;
 
-import dev.mqttdq.ingress.Selection;
+import dev.mqttdq.ingress.session.Selection;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.store.Catalog;
@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Remembers which messages each bridge accepts, for {@link OrphanDrains}: a removed bridge has no settings left. */
+/** Stores which messages each bridge accepts, for {@link OrphanDrains}: a removed bridge has no settings left. */
 final class StoredSelections {
 
     private static final Logger log = LoggerFactory.getLogger(StoredSelections.class);

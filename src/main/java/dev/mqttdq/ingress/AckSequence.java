@@ -4,27 +4,32 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The acknowledgements owed on one connection. They leave in the order in which the messages came (MQTT 5.0 section 4.6),
- * each when its message and all before it are stored. Thread-safe.
+ * The pending acknowledgements of one connection. They are sent in the order of arrival (MQTT 5.0 section 4.6), each when its message
+ * and all earlier ones are stored or skipped. Thread-safe.
  */
 final class AckSequence {
 
-    private final SubscribingConnection connection;
-    private final Runnable first;
-    private final Deque<Ticket> owed = new ArrayDeque<>();
-    private boolean begun;
-    /** Whether the connection is to look what may be acknowledged. */
-    private boolean due;
+    /** A ticket leaves {@code PENDING} exactly once. */
+    private enum Outcome {
+        PENDING,
+        COMPLETE,
+        FAILED
+    }
 
-    /** @param first run when the first acknowledgement leaves */
-    AckSequence(SubscribingConnection connection, Runnable first) {
+    private final SubscribingConnection connection;
+    private final Runnable onFirst;
+    private final Deque<Ticket> pending = new ArrayDeque<>();
+    private boolean anySent;
+    private boolean sendScheduled;
+
+    /** @param onFirst runs when the first acknowledgement is sent */
+    AckSequence(SubscribingConnection connection, Runnable onFirst) {
         this.connection = connection;
-        this.first = first;
+        this.onFirst = onFirst;
     }
 
     SubscribingConnection connection() {
@@ -32,52 +37,56 @@ final class AckSequence {
     }
 
     synchronized int size() {
-        return owed.size();
+        return pending.size();
     }
 
     synchronized Ticket open(int packetId, Qos qos, long nowNanos) {
         Ticket ticket = new Ticket(packetId, qos, nowNanos);
-        owed.add(ticket);
+        pending.add(ticket);
         return ticket;
     }
 
-    /** When the message came in that has been owed an acknowledgement the longest. */
+    /** The arrival time of the oldest unacknowledged message. */
     synchronized Optional<Long> oldestSinceNanos() {
-        return Optional.ofNullable(owed.peek()).map(ticket -> ticket.sinceNanos);
+        return Optional.ofNullable(pending.peek()).map(ticket -> ticket.sinceNanos);
     }
 
-    private synchronized void settle(Ticket settled) {
-        settled.stored = true;
-        if (settled.redelivery != null) {
-            settled.redelivery.stored();
+    private synchronized void resolve(Ticket ticket, Outcome outcome) {
+        if (ticket.outcome != Outcome.PENDING) {
+            // Otherwise a message that could not be stored might be acknowledged after all.
+            throw new IllegalStateException(
+                    "bug: packet " + ticket.packetId + " is " + ticket.outcome + " and cannot become " + outcome);
         }
-        if (!due && Objects.requireNonNull(owed.peek()).stored) {
-            due = true;
-            connection.execute(this::acknowledge);
+        ticket.outcome = outcome;
+        if (outcome == Outcome.COMPLETE && ticket.redelivery != null) {
+            ticket.redelivery.complete();
+        }
+        if (!sendScheduled && pending.element().outcome == Outcome.COMPLETE) {
+            sendScheduled = true;
+            connection.execute(this::sendCompleted);
         }
     }
 
-    /** All that is stored by now. */
-    private synchronized void acknowledge() {
-        due = false;
+    private synchronized void sendCompleted() {
+        sendScheduled = false;
         Ticket next;
-        while ((next = owed.peek()) != null && next.stored) {
-            owed.poll();
+        while ((next = pending.peek()) != null && next.outcome == Outcome.COMPLETE) {
+            pending.poll();
             connection.acknowledge(next.packetId, next.qos);
-            if (!begun) {
-                begun = true;
-                first.run();
+            if (!anySent) {
+                anySent = true;
+                onFirst.run();
             }
         }
     }
 
+    /** The place of one message in the sequence. */
     final class Ticket {
 
         private final int packetId;
         private final Qos qos;
         private final long sinceNanos;
-        private boolean stored;
-        private volatile boolean failed;
+        private Outcome outcome = Outcome.PENDING;
         private @Nullable Ticket redelivery;
 
         private Ticket(int packetId, Qos qos, long sinceNanos) {
@@ -86,27 +95,25 @@ final class AckSequence {
             this.sinceNanos = sinceNanos;
         }
 
-        /** The message is stored: it may be acknowledged. */
-        void stored() {
-            settle(this);
+        /** The message is stored or deliberately skipped, so it may be acknowledged. */
+        void complete() {
+            resolve(this, Outcome.COMPLETE);
         }
 
-        /** The message could not be stored, so a redelivery must be. */
-        void failed() {
-            failed = true;
+        /** The message could not be stored. Neither it nor any later one is acknowledged on this connection. */
+        void fail() {
+            resolve(this, Outcome.FAILED);
         }
 
         /** Completes the ticket of a later connection when this message is stored; false if it never will be. */
         boolean completeAlso(Ticket later) {
             synchronized (AckSequence.this) {
-                if (stored) {
-                    later.stored();
-                } else if (!failed) {
+                if (outcome == Outcome.COMPLETE) {
+                    later.complete();
+                } else if (outcome == Outcome.PENDING) {
                     redelivery = later;
-                } else {
-                    return false;
                 }
-                return true;
+                return outcome != Outcome.FAILED;
             }
         }
     }

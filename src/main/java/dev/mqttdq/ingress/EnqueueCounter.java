@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Told what became of messages on their way to the disk. Counts what that cannot count itself, messages that never came to be on
- * it, and warns of them; they are acknowledged all the same, since the broker would send them for ever. Thread-safe.
+ * Records the outcome of received messages. It counts and logs those that are dropped before they reach a partition, which therefore
+ * cannot count them. Thread-safe.
  */
 public final class EnqueueCounter {
 
@@ -28,7 +28,7 @@ public final class EnqueueCounter {
 
     /**
      * @param name of the bridge or message queue, for the log
-     * @param latency given each message that is on disk, and the time from its arrival
+     * @param latency receives each stored message, and the time since its arrival
      * @param nanoTime a monotonic clock
      */
     public EnqueueCounter(
@@ -39,30 +39,29 @@ public final class EnqueueCounter {
         drops = new RepeatedWarning(nanoTime);
     }
 
-    /** One is stored, so long after it arrived. */
     void stored(BridgeMessage message, Duration waited) {
         latency.accept(message, waited);
     }
 
-    /** One is not to be stored, and nobody needs to know more. */
+    /** Counts a drop that the configuration asks for, without logging it. */
     void drop(DropReason reason) {
         counters.enqueued(1);
         counters.settled(Settlement.dropped(reason), 1);
     }
 
-    /** One cannot be stored. */
-    public void drop(DropReason reason, String topic, String why) {
+    /** Counts and logs a message that cannot be stored. */
+    public void drop(DropReason reason, String topic, String cause) {
         drop(reason);
-        warn(topic, why);
+        warn(topic, cause);
     }
 
-    /** One was not stored by the disk, which has counted it. */
-    void warn(String topic, @Nullable String why) {
+    /** Logs a drop that is already counted. */
+    void warn(String topic, @Nullable String cause) {
         drops.warn(suppressed -> log.warn(
                 "{}: dropped a message for {}: {}{}",
                 name,
                 Printable.of(topic),
-                why,
+                cause,
                 RepeatedWarning.suppressed(suppressed)));
     }
 }

@@ -1,5 +1,8 @@
 package dev.mqttdq.ingress;
 
+import dev.mqttdq.ingress.session.LocalSubscription;
+import dev.mqttdq.ingress.session.SessionStore;
+import dev.mqttdq.ingress.session.SourceMonitor;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.mqtt.ReceiveBudget;
@@ -33,7 +36,7 @@ public final class InboundFlow {
     }
 
     /** The services that a flow runs on. */
-    public record Context(Registry flows, LocalSessionNotes sessions, SessionRuntime runtime) {}
+    public record Context(Registry flows, SessionStore sessions, SessionRuntime runtime) {}
 
     /**
      * Where the messages go.

@@ -1,7 +1,5 @@
 package dev.mqttdq.ingress;
 
-import dev.mqttdq.ingress.IngressAdapter.Arrival;
-import dev.mqttdq.ingress.IngressAdapter.Arrivals;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.store.Append;
@@ -17,8 +15,8 @@ import org.springframework.integration.router.RecipientListRouter;
 import org.springframework.messaging.Message;
 
 /**
- * A partition as a message channel: of the messages that came together it appends its own to the queue on disk. Sending does
- * not wait; each {@link Arrival} is told when it is durable.
+ * A partition as a message channel. It appends those messages of a batch whose topics belong to it. Sending does not block; each
+ * {@link Arrival} is notified when it is durable.
  */
 public final class PartitionChannel extends AbstractMessageChannel {
 
@@ -33,9 +31,9 @@ public final class PartitionChannel extends AbstractMessageChannel {
     }
 
     /**
-     * Leaves all messages to an intake.
+     * Passes all messages to an intake.
      *
-     * @param intake returns whether it wants a message, of which the listener learns only then
+     * @param intake returns whether it accepts a message; only then does it call the listener
      */
     public PartitionChannel(BiPredicate<BridgeMessage, AppendListener> intake) {
         this(
@@ -43,7 +41,7 @@ public final class PartitionChannel extends AbstractMessageChannel {
                 1,
                 arrivals -> arrivals.forEach(arrival -> {
                     if (!intake.test(arrival.message(), arrival)) {
-                        arrival.unwanted();
+                        arrival.skip();
                     }
                 }));
     }
@@ -62,7 +60,7 @@ public final class PartitionChannel extends AbstractMessageChannel {
                 .toList());
     }
 
-    /** Sends messages that came together to the partitions of their topics, each of which takes its own. */
+    /** Sends a batch to each partition that owns one of its topics. */
     public static AbstractMessageRouter router(List<PartitionChannel> partitions) {
         RecipientListRouter router = new RecipientListRouter();
         partitions.forEach(partition -> router.addRecipient(
@@ -71,7 +69,7 @@ public final class PartitionChannel extends AbstractMessageChannel {
     }
 
     private static List<Arrival> arrivals(Message<?> message) {
-        return ((Arrivals) message.getPayload()).all();
+        return ((Arrival.Batch) message.getPayload()).all();
     }
 
     private boolean isOwn(Arrival arrival) {

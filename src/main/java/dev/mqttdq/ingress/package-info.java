@@ -1,4 +1,4 @@
-/** From the local broker to the partitions: subscription, hand-over and acknowledgement. */
+/** The path from a source broker to the partitions: filtering, backpressure and acknowledgement after storage. */
 @NullMarked
 package dev.mqttdq.ingress;
 

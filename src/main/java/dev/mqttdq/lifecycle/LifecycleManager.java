@@ -5,8 +5,8 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
-import dev.mqttdq.ingress.LocalSessionNotes;
-import dev.mqttdq.ingress.SessionEnds;
+import dev.mqttdq.ingress.session.SessionEnds;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
@@ -62,7 +62,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     private final Kind kind;
     private final ActiveConfiguration configurations;
-    private final LocalSessionNotes sessions;
+    private final SessionStore sessions;
     private final Ownership ownership;
     private final EventLoop loop;
     private final Waiter waiter;
@@ -103,7 +103,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     protected LifecycleManager(
             Kind kind,
             ActiveConfiguration configurations,
-            LocalSessionNotes sessions,
+            SessionStore sessions,
             Ownership ownership,
             LongSupplier nanoTime,
             InstantSource wallClock,

@@ -1,7 +1,7 @@
 package dev.mqttdq.lifecycle;
 
-import dev.mqttdq.ingress.IngressState;
-import dev.mqttdq.ingress.IngressState.Presence;
+import dev.mqttdq.ingress.session.IngressState;
+import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.Waiter;

@@ -1,7 +1,7 @@
 package dev.mqttdq.lifecycle;
 
 import dev.mqttdq.egress.QueueContents;
-import dev.mqttdq.ingress.IngressState;
+import dev.mqttdq.ingress.session.IngressState;
 
 /** A bridge or message queue from the moment that its messages are open. Any thread may ask how it is. */
 public interface Running extends QueueContents {

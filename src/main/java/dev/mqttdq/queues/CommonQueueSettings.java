@@ -3,10 +3,10 @@ package dev.mqttdq.queues;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.ingress.LocalSessionNotes;
-import dev.mqttdq.ingress.LocalSubscription;
-import dev.mqttdq.ingress.LocalSubscription.Instance;
-import dev.mqttdq.ingress.Selection;
+import dev.mqttdq.ingress.session.LocalSubscription;
+import dev.mqttdq.ingress.session.LocalSubscription.Instance;
+import dev.mqttdq.ingress.session.Selection;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.key.Publisher;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ record CommonQueueSettings(BrokerSettings local, Instance instance, Publisher pu
      * queue and a bridge, would else share what each of them is to get. It is the same at all instances, and has none of the
      * characters that a group must not have (MQTT 5.0 section 4.8.2).
      */
-    LocalSubscription subscription(QueueDefinition definition, LocalSessionNotes sessions) {
+    LocalSubscription subscription(QueueDefinition definition, SessionStore sessions) {
         String name =
                 URLEncoder.encode(definition.name(), StandardCharsets.UTF_8).replace("+", "%20");
         LocalSubscription named = LocalSubscription.of(

@@ -3,7 +3,7 @@ package dev.mqttdq.queues;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.egress.DeadLetters;
-import dev.mqttdq.ingress.IngressState;
+import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.lifecycle.Managed;
 import dev.mqttdq.lifecycle.UnitState;
 import dev.mqttdq.store.DropReason;

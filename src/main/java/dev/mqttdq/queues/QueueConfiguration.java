@@ -2,7 +2,7 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
-import dev.mqttdq.ingress.LocalSessionNotes;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.mqtt.Network;
@@ -41,7 +41,7 @@ class QueueConfiguration {
                 new QueueContext(
                         registry,
                         new QueueStores(engine, partitions),
-                        new LocalSessionNotes(engine.catalog(), "queue-sessions.properties"),
+                        new SessionStore(engine.catalog(), "queue-sessions.properties"),
                         new Subscriptions(configuration.nodeName(), instances, network, nanoTime),
                         instances,
                         flows,

@@ -1,6 +1,6 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.ingress.LocalSessionNotes;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.Network;
 import java.time.InstantSource;
@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 record QueueContext(
         QueueRegistry registry,
         QueueStores stores,
-        LocalSessionNotes sessions,
+        SessionStore sessions,
         Subscriptions subscriptions,
         Instances instances,
         Flows flows,

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.egress.flow.RemoteLinks;
-import dev.mqttdq.ingress.LocalSessionNotes;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.mqtt.Network;
@@ -43,7 +43,7 @@ public final class BridgeAssembly {
         context = new BridgeContext(
                 (log, id, settings, counted) -> queues.begin(log, id, settings, counted, false),
                 engine,
-                new LocalSessionNotes(engine.catalog(), "local-sessions.properties"),
+                new SessionStore(engine.catalog(), "local-sessions.properties"),
                 flows,
                 new SimpleMeterRegistry(),
                 () -> true,

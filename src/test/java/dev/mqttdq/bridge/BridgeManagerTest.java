@@ -9,7 +9,7 @@ import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.file.Disk;
-import dev.mqttdq.ingress.LocalSessionNotes;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.message.BridgeMessage;
@@ -445,7 +445,7 @@ class BridgeManagerTest {
                     return queues.begin(path, id, settings, counters, false).thenApply(this::watched);
                 },
                 engine(),
-                new LocalSessionNotes(new DiskCatalog(directory), "data/local-sessions.properties"),
+                new SessionStore(new DiskCatalog(directory), "data/local-sessions.properties"),
                 new Flows(context.getBean(IntegrationFlowContext.class)),
                 new SimpleMeterRegistry(),
                 configurations::isComplete,

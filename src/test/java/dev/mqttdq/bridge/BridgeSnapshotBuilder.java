@@ -5,7 +5,7 @@ import dev.mqttdq.bridge.BridgeSnapshot.Losing;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.Problem;
 import dev.mqttdq.egress.flow.Bottleneck;
-import dev.mqttdq.ingress.SourceWarning;
+import dev.mqttdq.ingress.session.SourceWarning;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.time.Instant;

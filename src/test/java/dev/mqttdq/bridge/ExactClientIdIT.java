@@ -4,7 +4,7 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.ingress.LocalSessionNotes;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.store.Engine;
 import dev.mqttdq.testkit.Arrival;
 import dev.mqttdq.testkit.MessageLog;
@@ -61,7 +61,7 @@ class ExactClientIdIT {
     }
 
     private static Set<String> storedSessions(InProcessService service) {
-        return new LocalSessionNotes(service.bean(Engine.class).catalog(), "local-sessions.properties").allClientIds();
+        return new SessionStore(service.bean(Engine.class).catalog(), "local-sessions.properties").allClientIds();
     }
 
     private static void awaitEach(Subscriber subscriber, int count, String... topics) {

@@ -7,7 +7,7 @@ import dev.mqttdq.bridge.BridgeSnapshot.Local;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.Problem.Cause;
 import dev.mqttdq.egress.flow.Bottleneck;
-import dev.mqttdq.ingress.SourceWarning;
+import dev.mqttdq.ingress.session.SourceWarning;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.AccessSettings;
 import dev.mqttdq.config.TestSettings;
-import dev.mqttdq.ingress.IngressState;
+import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import dev.mqttdq.testkit.LocalSide;

@@ -32,10 +32,10 @@ class AckSequenceTest {
         AckSequence.Ticket second = sequence.open(3, Qos.EXACTLY_ONCE, 0);
         AckSequence.Ticket third = sequence.open(9, Qos.AT_LEAST_ONCE, 0);
 
-        third.stored();
-        second.stored();
+        third.complete();
+        second.complete();
         assertThat(connection.acknowledged).isEmpty();
-        first.stored();
+        first.complete();
 
         assertThat(connection.acknowledged).containsExactly("5 AT_LEAST_ONCE", "3 EXACTLY_ONCE", "9 AT_LEAST_ONCE");
     }
@@ -45,25 +45,25 @@ class AckSequenceTest {
         AckSequence.Ticket first = sequence.open(1, Qos.AT_LEAST_ONCE, 0);
         AckSequence.Ticket second = sequence.open(2, Qos.AT_LEAST_ONCE, 0);
 
-        first.stored();
+        first.complete();
         assertThat(connection.acknowledged).containsExactly("1 AT_LEAST_ONCE");
 
         AckSequence.Ticket third = sequence.open(1, Qos.AT_LEAST_ONCE, 0);
-        third.stored();
+        third.complete();
         assertThat(connection.acknowledged).hasSize(1);
-        second.stored();
+        second.complete();
         assertThat(connection.acknowledged).containsExactly("1 AT_LEAST_ONCE", "2 AT_LEAST_ONCE", "1 AT_LEAST_ONCE");
     }
 
     @Test
-    void tellsOfTheFirstAcknowledgementOnly() {
+    void reportsTheFirstAcknowledgementOnly() {
         AckSequence.Ticket first = sequence.open(1, Qos.AT_LEAST_ONCE, 0);
         AckSequence.Ticket second = sequence.open(2, Qos.AT_LEAST_ONCE, 0);
-        second.stored();
+        second.complete();
         assertThat(begun).hasValue(0);
 
-        first.stored();
-        sequence.open(3, Qos.AT_LEAST_ONCE, 0).stored();
+        first.complete();
+        sequence.open(3, Qos.AT_LEAST_ONCE, 0).complete();
 
         assertThat(begun).hasValue(1);
     }
@@ -75,9 +75,9 @@ class AckSequenceTest {
         AckSequence.Ticket second = sequence.open(2, Qos.AT_LEAST_ONCE, 20);
         assertThat(sequence.oldestSinceNanos()).hasValue(10L);
 
-        second.stored();
+        second.complete();
         assertThat(sequence.oldestSinceNanos()).hasValue(10L);
-        first.stored();
+        first.complete();
         assertThat(sequence.oldestSinceNanos()).isEmpty();
     }
 
@@ -89,7 +89,7 @@ class AckSequenceTest {
         }
         Collections.shuffle(tickets, new Random(1));
         ExecutorService partitions = Executors.newFixedThreadPool(4);
-        tickets.forEach(ticket -> partitions.execute(ticket::stored));
+        tickets.forEach(ticket -> partitions.execute(ticket::complete));
         partitions.shutdown();
 
         assertThat(partitions.awaitTermination(60, TimeUnit.SECONDS)).isTrue();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.store.VersionedProperties;
 import dev.mqttdq.store.disk.DiskCatalog;
 import dev.mqttdq.testkit.LocalSide;
@@ -38,7 +39,7 @@ class JoinIT {
     private LocalSide.Builder side(ScriptedPeer broker, String filter) {
         return LocalSide.at(broker.port())
                 .filter(filter)
-                .sessions(new LocalSessionNotes(
+                .sessions(new SessionStore(
                         new DiskCatalog(notes.resolveSibling(".")),
                         notes.getFileName().toString()));
     }

@@ -6,8 +6,9 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.SUBSCRIBE;
 import static io.netty.handler.codec.mqtt.MqttMessageType.UNSUBSCRIBE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.config.ProtocolVersion;
-import dev.mqttdq.ingress.IngressState.Presence;
+import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.LocalSide;

@@ -5,6 +5,7 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.SUBSCRIBE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.ingress.session.SubscriptionIdentifiers;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.testkit.EmbeddedBroker;
@@ -95,7 +96,7 @@ class OverlappingFiltersIT {
         MqttProperties properties = new MqttProperties();
         for (String filter : filters) {
             properties.add(new IntegerProperty(
-                    MqttProperties.SUBSCRIPTION_IDENTIFIER, Copies.identifier(new TopicFilter(filter))));
+                    MqttProperties.SUBSCRIPTION_IDENTIFIER, SubscriptionIdentifiers.of(new TopicFilter(filter))));
         }
         broker.publish("a/b/c", payload.getBytes(UTF_8), 1, false, packetId, properties);
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.store.disk.DiskCatalog;
 import dev.mqttdq.testkit.LocalSide;
 import dev.mqttdq.testkit.MemoryQueue;
@@ -106,7 +107,7 @@ class RefusedFiltersIT {
                 .version(version)
                 .filter("a/#", DENIED, "z/#")
                 .setting("retainHandling", 0)
-                .sessions(new LocalSessionNotes(new DiskCatalog(directory), "sessions"))
+                .sessions(new SessionStore(new DiskCatalog(directory), "sessions"))
                 .start(new MemoryQueue());
     }
 

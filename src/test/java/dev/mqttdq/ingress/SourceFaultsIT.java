@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.config.BrokerSettings.SourceProtocol;
 import dev.mqttdq.config.Profile;
 import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.ingress.session.BrokerDropWatch;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.disk.DiskCatalog;
@@ -59,7 +61,7 @@ class SourceFaultsIT {
 
     private LocalSide.Builder source() {
         return LocalSide.at(broker.port())
-                .sessions(new LocalSessionNotes(new DiskCatalog(directory), "local-sessions.properties"));
+                .sessions(new SessionStore(new DiskCatalog(directory), "local-sessions.properties"));
     }
 
     private void publish(String topic, String text, int packetId) {
@@ -272,7 +274,7 @@ class SourceFaultsIT {
     @ParameterizedTest
     @ValueSource(strings = {"site7-", "loc"})
     void aChangedPrefixDrainsTheOldSessionFirst(String prefix) {
-        LocalSessionNotes notes = new LocalSessionNotes(new DiskCatalog(directory), "local-sessions.properties");
+        SessionStore notes = new SessionStore(new DiskCatalog(directory), "local-sessions.properties");
         try (Mosquitto real = Mosquitto.started()) {
             String server = "127.0.0.1:" + real.port();
             LocalSide.at(real.port())
@@ -292,7 +294,7 @@ class SourceFaultsIT {
                 assertThat(queue.awaitSize(100).subList(50, 100))
                         .extracting(BridgeMessage::topic)
                         .containsOnly("during");
-                assertThat(notes.clientIds("b", server)).containsExactly(prefix + "b");
+                assertThat(notes.others(List.of(), server)).containsExactly(prefix + "b");
             }
         }
     }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.config.TestSettings;
-import dev.mqttdq.ingress.LocalSessionNotes;
-import dev.mqttdq.ingress.LocalSubscription;
-import dev.mqttdq.ingress.LocalSubscription.Instance;
+import dev.mqttdq.ingress.session.LocalSubscription;
+import dev.mqttdq.ingress.session.LocalSubscription.Instance;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.key.Publisher;
 import dev.mqttdq.store.disk.DiskCatalog;
 import java.nio.file.Path;
@@ -58,6 +58,6 @@ class CommonQueueSettingsTest {
         CommonQueueSettings environment = new CommonQueueSettings(LOCAL, instance, new Publisher(null, null));
         return environment.subscription(
                 new QueueDefinition(QueueService.regular(queue, "orders/#"), id, false),
-                new LocalSessionNotes(new DiskCatalog(directory), "sessions.properties"));
+                new SessionStore(new DiskCatalog(directory), "sessions.properties"));
     }
 }

@@ -9,7 +9,7 @@ import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.DeadLetters;
-import dev.mqttdq.ingress.LocalSessionNotes;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.message.BridgeMessage;
@@ -113,7 +113,7 @@ class QueueManagerTest {
                         engine,
                         new PartitionQueues(
                                 new DiskLogStore(InstantSource.system()), InstantSource.system(), System::nanoTime)),
-                new LocalSessionNotes(new DiskCatalog(directory), "data/queue-sessions.properties"),
+                new SessionStore(new DiskCatalog(directory), "data/queue-sessions.properties"),
                 new Subscriptions("node", instances, network, System::nanoTime),
                 instances,
                 new Flows(context.getBean(IntegrationFlowContext.class)),

@@ -12,13 +12,14 @@ import dev.mqttdq.config.SslSettings;
 import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.IngressAdapter;
-import dev.mqttdq.ingress.IngressState;
-import dev.mqttdq.ingress.IngressState.Presence;
-import dev.mqttdq.ingress.LocalSessionNotes;
-import dev.mqttdq.ingress.LocalSubscription;
 import dev.mqttdq.ingress.PartitionChannel;
-import dev.mqttdq.ingress.Selection;
-import dev.mqttdq.ingress.SourceWarning;
+import dev.mqttdq.ingress.session.IngressState;
+import dev.mqttdq.ingress.session.IngressState.Presence;
+import dev.mqttdq.ingress.session.LocalSubscription;
+import dev.mqttdq.ingress.session.Selection;
+import dev.mqttdq.ingress.session.SessionStore;
+import dev.mqttdq.ingress.session.SourceMonitor;
+import dev.mqttdq.ingress.session.SourceWarning;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.store.PartitionQueue;
@@ -69,7 +70,8 @@ public final class LocalSide implements AutoCloseable {
                 builder.sessions,
                 loops.runtime(),
                 handOver,
-                new EnqueueCounter(builder.name, counters, (message, latency) -> {}, System::nanoTime));
+                new EnqueueCounter(builder.name, counters, (message, latency) -> {}, System::nanoTime),
+                new SourceMonitor(builder.name, System::nanoTime));
         adapter.setBeanFactory(new DefaultListableBeanFactory());
         adapter.setOutputChannel(router(partitions));
         adapter.afterPropertiesSet();
@@ -171,7 +173,7 @@ public final class LocalSide implements AutoCloseable {
         private @Nullable String shareGroup;
         private final Map<String, Object> overrides = new HashMap<>();
         private @Nullable String site;
-        private LocalSessionNotes sessions = forgotten();
+        private SessionStore sessions = forgotten();
 
         private Builder(ServerAddress server) {
             this.server = server;
@@ -245,11 +247,11 @@ public final class LocalSide implements AutoCloseable {
             return this;
         }
 
-        private static LocalSessionNotes forgotten() {
+        private static SessionStore forgotten() {
             try {
                 Path file = Files.createTempFile("sessions", ".properties");
                 file.toFile().deleteOnExit();
-                return new LocalSessionNotes(
+                return new SessionStore(
                         new DiskCatalog(file.resolveSibling(".")),
                         file.getFileName().toString());
             } catch (IOException e) {
@@ -258,7 +260,7 @@ public final class LocalSide implements AutoCloseable {
         }
 
         /** Notes the session there; otherwise it is known to this side only. */
-        public Builder sessions(LocalSessionNotes sessions) {
+        public Builder sessions(SessionStore sessions) {
             this.sessions = sessions;
             return this;
         }

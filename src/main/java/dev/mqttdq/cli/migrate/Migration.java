@@ -1,7 +1,7 @@
 package dev.mqttdq.cli.migrate;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.ingress.LocalSessionNotes;
+import dev.mqttdq.ingress.session.SessionStore;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.queues.QueueDefinition;
@@ -38,8 +38,10 @@ public final class Migration {
             "local-sessions.properties",
             "local-sessions.properties.drops",
             "local-sessions.properties.shared",
+            "local-sessions.properties.protocols",
             "queue-sessions.properties",
             "queue-sessions.properties.drops",
+            "queue-sessions.properties.protocols",
             "audit.log");
     private static final List<String> DOCUMENT_GROUPS = List.of("bridge.filters", "history", "queue-history");
 
@@ -139,9 +141,7 @@ public final class Migration {
         DOCUMENTS.stream()
                 .filter(key -> key.endsWith("-sessions.properties"))
                 .forEach(key -> progress.accept(key + ": "
-                        + new LocalSessionNotes(disk.catalog(), key)
-                                .allClientIds()
-                                .size() + " broker sessions"));
+                        + new SessionStore(disk.catalog(), key).allClientIds().size() + " broker sessions"));
         for (String key : Stream.concat(
                         DOCUMENTS.stream(),
                         DOCUMENT_GROUPS.stream().flatMap(group -> disk.catalog().list(group).stream()))

@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import java.util.List;
 

@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.StoredProperties;

@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.TopicFilter;
@@ -8,12 +8,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which of the messages of a broker are taken.
+ * Selects the messages that a bridge or queue accepts from its source.
  *
- * @param filter what is subscribed to
- * @param excluded what is not wanted even so
- * @param maxHops times a message may have been forwarded before it is taken for a loop; 0: not counted
- * @param site whose messages are not wanted back; null for none
+ * @param filter the topics to subscribe to
+ * @param excluded the topics to skip although they match
+ * @param maxHops the number of earlier forwardings at which a message counts as looping; 0 for no limit
+ * @param site the site whose own messages are skipped; null for none
  */
 public record Selection(
         TopicFilters filter,
@@ -21,7 +21,7 @@ public record Selection(
         int maxHops,
         @Nullable String site) {
 
-    /** All that matches. */
+    /** Accepts every matching message. */
     public static Selection of(TopicFilter filter) {
         return new Selection(new TopicFilters(List.of(filter)), TopicFilters.NONE, 0, null);
     }
@@ -31,7 +31,7 @@ public record Selection(
      *
      * @param includeOwn whether to accept a message that this site has forwarded before, unless it has used up its hops
      */
-    boolean leavesOut(InboundPublish publish, boolean includeOwn) {
+    public boolean skips(InboundPublish publish, boolean includeOwn) {
         if (excluded.matches(publish.topic())) {
             return true;
         }

@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.loop.BackOff;
@@ -26,43 +26,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has brokers forget the sessions of this instance that were noted and that nobody needs any more. What could not
- * be done when the process ends is done by the next one. Belongs to the loop of its runtime.
+ * Ends the stored sessions that no bridge or queue uses any more. The next process finishes any that are left when this one exits.
+ * Belongs to the loop of its runtime.
  */
 public final class SessionEnds {
 
     private static final Logger log = LoggerFactory.getLogger(SessionEnds.class);
 
-    private final LocalSessionNotes sessions;
+    private final SessionStore sessions;
     private final SessionRuntime runtime;
-    private final Map<String, SupervisedSession> underWay = new HashMap<>();
-    /** By server. A remote that is taken out of the configuration with its bridges is needed once more. */
+    private final Map<String, SupervisedSession> attempts = new HashMap<>();
+    /** By server. Includes removed remotes, whose sessions still have to be ended. */
     private final Map<String, BrokerSettings> brokers = new HashMap<>();
 
-    public SessionEnds(LocalSessionNotes sessions, SessionRuntime runtime) {
+    public SessionEnds(SessionStore sessions, SessionRuntime runtime) {
         this.sessions = sessions;
         this.runtime = runtime;
     }
 
     /**
-     * Ends all but these, at all brokers that were ever given. One that is needed again is not ended.
+     * Ends all other sessions at all known brokers, and cancels the attempts for sessions that are needed again.
      *
      * @param candidates the sessions known before {@code needed} was determined; another instance may have added more since
-     * @param present how brokers are reached now
+     * @param present the currently configured brokers
      */
     public void endAllBut(Collection<String> needed, Set<String> candidates, Collection<BrokerSettings> present) {
         remember(present);
-        needed.forEach(this::giveUp);
+        needed.forEach(this::cancel);
         brokers.forEach((server, broker) -> {
             for (String clientId : sessions.others(needed, server)) {
                 if (candidates.contains(clientId)) {
-                    underWay.computeIfAbsent(clientId, id -> end(id, broker)).start();
+                    attempts.computeIfAbsent(clientId, id -> end(id, broker)).start();
                 }
             }
         });
     }
 
-    /** These brokers and all that were configured earlier. */
+    /** Returns these brokers and all that were configured earlier. */
     public Collection<BrokerSettings> remember(Collection<BrokerSettings> present) {
         present.stream()
                 .filter(broker -> broker.address() != null)
@@ -70,8 +70,8 @@ public final class SessionEnds {
         return List.copyOf(brokers.values());
     }
 
-    private void giveUp(String clientId) {
-        SupervisedSession end = underWay.remove(clientId);
+    private void cancel(String clientId) {
+        SupervisedSession end = attempts.remove(clientId);
         if (end != null) {
             end.stop();
         }
@@ -90,7 +90,7 @@ public final class SessionEnds {
                 boolean shared = sessions.hasOtherMembers(key, broker.server())
                         || clientId.equals(broker.link().clientid());
                 if (shared && !filters.isEmpty()) {
-                    SupervisedSession attempt = underWay.get(key);
+                    SupervisedSession attempt = attempts.get(key);
                     connection.unsubscribe(
                             filters,
                             refusal -> runtime.loop().execute(() -> {
@@ -101,7 +101,7 @@ public final class SessionEnds {
                                             Printable.of(String.join(", ", filters)),
                                             refusal.getMessage());
                                 }
-                                if (Objects.equals(attempt, underWay.get(key))) {
+                                if (Objects.equals(attempt, attempts.get(key))) {
                                     finish(key);
                                 }
                             }));
@@ -112,7 +112,7 @@ public final class SessionEnds {
 
             @Override
             public void disconnected(RemoteException reason) {
-                // The next attempt is on its way.
+                // The supervised session retries.
             }
         };
         return SupervisedSession.subscribing(
@@ -131,7 +131,7 @@ public final class SessionEnds {
     }
 
     private void finish(String key) {
-        giveUp(key);
+        cancel(key);
         sessions.ended(key);
     }
 
@@ -142,9 +142,9 @@ public final class SessionEnds {
                 .forEach(message -> connection.acknowledge(message.packetId(), message.qos()));
     }
 
-    /** Gives up for now. */
+    /** Cancels all attempts; the entries stay stored. */
     public void stop() {
-        underWay.values().forEach(SupervisedSession::stop);
-        underWay.clear();
+        attempts.values().forEach(SupervisedSession::stop);
+        attempts.clear();
     }
 }

@@ -1,11 +1,11 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.config.TestSettings;
-import dev.mqttdq.ingress.LocalSubscription.Instance;
+import dev.mqttdq.ingress.session.LocalSubscription.Instance;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.disk.DiskCatalog;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class LocalSessionNotesTest {
+class SessionStoreTest {
 
     private static final Instance ALONE = new Instance("mqtt-dq-0", null);
     private static final Instance SHARING = new Instance("mqtt-dq-0", "group");
@@ -29,10 +29,10 @@ class LocalSessionNotesTest {
     @Test
     void namesTheFilterThatTheSessionHadBeforeThisProcess() {
         LocalSubscription before = subscription("a/#", Qos.EXACTLY_ONCE);
-        notes().begin(before);
-        notes().settled(before);
+        store().begin(before);
+        store().confirmOnly(before);
 
-        List<String> earlier = notes().begin(subscription("b/#", Qos.EXACTLY_ONCE));
+        List<String> earlier = store().begin(subscription("b/#", Qos.EXACTLY_ONCE));
 
         assertThat(earlier).containsExactly("a/#");
     }
@@ -47,83 +47,83 @@ class LocalSessionNotesTest {
                 #version=1
                 device\\u0000b=broker\\:1883\\nb\\n2 y/\\#
                 """);
-        LocalSessionNotes notes = new LocalSessionNotes(new DiskCatalog(dataDir), "sessions");
+        SessionStore store = new SessionStore(new DiskCatalog(dataDir), "sessions");
 
-        assertThat(notes.members("device", "broker:1883")).isEqualTo(Map.of("device", "a", "device\0b", "b"));
-        assertThat(notes.filters("device\0b")).containsExactly("y/#");
-        assertThat(notes.hasOtherMembers("device\0b", "broker:1883")).isTrue();
+        assertThat(store.members("device", "broker:1883")).isEqualTo(Map.of("device", "a", "device\0b", "b"));
+        assertThat(store.filters("device\0b")).containsExactly("y/#");
+        assertThat(store.hasOtherMembers("device\0b", "broker:1883")).isTrue();
 
-        notes.ended("device");
-        assertThat(notes.hasOtherMembers("device\0b", "broker:1883")).isFalse();
+        store.ended("device");
+        assertThat(store.hasOtherMembers("device\0b", "broker:1883")).isFalse();
     }
 
     @Test
     void lookupByBridgeFollowsEachChange() {
         LocalSubscription session = subscription("a/#", Qos.EXACTLY_ONCE);
         String server = session.source().server();
-        LocalSessionNotes notes = notes();
-        assertThat(notes.clientIds(session.bridge(), server)).isEmpty();
+        SessionStore store = store();
+        assertThat(store.clientIds(session.bridge(), server)).isEmpty();
 
-        notes.settled(session);
-        assertThat(notes.clientIds(session.bridge(), server)).containsExactly(session.clientId());
+        store.confirmOnly(session);
+        assertThat(store.clientIds(session.bridge(), server)).containsExactly(session.clientId());
 
-        assertThat(notes.claim("renamed", session.bridge(), server)).contains(session.clientId());
-        assertThat(notes.clientIds(session.bridge(), server)).isEmpty();
+        assertThat(store.claim("renamed", session.bridge(), server)).contains(session.clientId());
+        assertThat(store.clientIds(session.bridge(), server)).isEmpty();
 
-        notes.ended(session.clientId());
-        assertThat(notes.clientIds("renamed", server)).isEmpty();
+        store.ended(session.clientId());
+        assertThat(store.clientIds("renamed", server)).isEmpty();
     }
 
     @Test
-    void keepsAnEarlierFilterUntilTheNewOneIsSettled() {
-        notes().begin(subscription("a/#", Qos.EXACTLY_ONCE));
-        notes().begin(subscription("b/#", Qos.EXACTLY_ONCE));
+    void keepsAnEarlierFilterUntilTheNewOneIsConfirmed() {
+        store().begin(subscription("a/#", Qos.EXACTLY_ONCE));
+        store().begin(subscription("b/#", Qos.EXACTLY_ONCE));
 
-        assertThat(notes().begin(subscription("c/#", Qos.EXACTLY_ONCE))).containsExactlyInAnyOrder("a/#", "b/#");
+        assertThat(store().begin(subscription("c/#", Qos.EXACTLY_ONCE))).containsExactlyInAnyOrder("a/#", "b/#");
     }
 
     @Test
     void aFilterWithAnotherQosIsNotUnsubscribed() {
-        notes().settled(subscription("a/#", Qos.AT_LEAST_ONCE));
+        store().confirmOnly(subscription("a/#", Qos.AT_LEAST_ONCE));
 
-        assertThat(notes().confirmed(subscription("a/#", Qos.EXACTLY_ONCE))).isEmpty();
-        assertThat(notes().begin(subscription("a/#", Qos.EXACTLY_ONCE))).isEmpty();
+        assertThat(store().confirmed(subscription("a/#", Qos.EXACTLY_ONCE))).isEmpty();
+        assertThat(store().begin(subscription("a/#", Qos.EXACTLY_ONCE))).isEmpty();
     }
 
     @Test
-    void holdsOnlyWhatIsSettled() {
+    void confirmsOnlyGrantedFilters() {
         LocalSubscription subscription = subscription("a/#", Qos.EXACTLY_ONCE);
 
-        notes().begin(subscription("b/#", Qos.EXACTLY_ONCE));
-        notes().begin(subscription);
-        assertThat(notes().confirmed(subscription)).isEmpty();
+        store().begin(subscription("b/#", Qos.EXACTLY_ONCE));
+        store().begin(subscription);
+        assertThat(store().confirmed(subscription)).isEmpty();
 
-        notes().settled(subscription);
-        assertThat(notes().confirmed(subscription)).isEqualTo(subscription.filters());
+        store().confirmOnly(subscription);
+        assertThat(store().confirmed(subscription)).isEqualTo(subscription.filters());
     }
 
     @Test
     void aSessionThatIsBeingLeftHoldsNothingButIsKnown() {
         LocalSubscription subscription = subscription("a/#", Qos.EXACTLY_ONCE);
-        notes().settled(subscription);
+        store().confirmOnly(subscription);
 
-        notes().leaving(subscription);
+        store().leaving(subscription);
 
-        assertThat(notes().confirmed(subscription)).isEmpty();
-        assertThat(notes().others(List.of(), "broker:1883")).containsExactly("mqtt-dq-site");
-        assertThat(notes().begin(subscription("b/#", Qos.EXACTLY_ONCE))).isEmpty();
+        assertThat(store().confirmed(subscription)).isEmpty();
+        assertThat(store().others(List.of(), "broker:1883")).containsExactly("mqtt-dq-site");
+        assertThat(store().begin(subscription("b/#", Qos.EXACTLY_ONCE))).isEmpty();
     }
 
     @Test
     void sessionsThatNobodyNeedsAreNamedUntilTheyHaveEnded() {
-        notes().settled(subscription("a/#", Qos.EXACTLY_ONCE));
+        store().confirmOnly(subscription("a/#", Qos.EXACTLY_ONCE));
 
-        assertThat(notes().others(List.of("mqtt-dq-another"), "broker:1883")).containsExactly("mqtt-dq-site");
-        assertThat(notes().others(List.of("mqtt-dq-site"), "broker:1883")).isEmpty();
-        assertThat(notes().others(List.of(), "elsewhere:1883")).isEmpty();
+        assertThat(store().others(List.of("mqtt-dq-another"), "broker:1883")).containsExactly("mqtt-dq-site");
+        assertThat(store().others(List.of("mqtt-dq-site"), "broker:1883")).isEmpty();
+        assertThat(store().others(List.of(), "elsewhere:1883")).isEmpty();
 
-        notes().ended("mqtt-dq-site");
-        assertThat(notes().others(List.of(), "broker:1883")).isEmpty();
+        store().ended("mqtt-dq-site");
+        assertThat(store().others(List.of(), "broker:1883")).isEmpty();
     }
 
     @Test
@@ -139,29 +139,29 @@ class LocalSessionNotesTest {
 
     @Test
     void anInstanceThatWasAloneKeepsItsSessionAmongSeveral() {
-        notes().settled(subscription("a/#", Qos.EXACTLY_ONCE));
+        store().confirmOnly(subscription("a/#", Qos.EXACTLY_ONCE));
 
         LocalSubscription sharing = subscription("a/#", Qos.EXACTLY_ONCE, SHARING);
 
         assertThat(sharing.clientId()).isEqualTo("mqtt-dq-site");
-        assertThat(notes().begin(sharing)).containsExactly("a/#");
+        assertThat(store().begin(sharing)).containsExactly("a/#");
     }
 
     @Test
     void theLastOfSeveralInstancesKeepsItsSession() {
         LocalSubscription sharing = subscription("a/#", Qos.EXACTLY_ONCE, SHARING);
-        notes().settled(sharing);
+        store().confirmOnly(sharing);
 
         LocalSubscription alone = subscription("a/#", Qos.EXACTLY_ONCE);
 
         assertThat(alone.clientId()).isEqualTo(sharing.clientId());
-        assertThat(notes().begin(alone)).containsExactly("$share/group/a/#");
+        assertThat(store().begin(alone)).containsExactly("$share/group/a/#");
     }
 
     /** Also where it was renamed again before the broker could be asked. */
     @Test
     void aRenamedBridgeKeepsItsSessionHoweverOftenThatHappens() {
-        notes().settled(subscription("a/#", Qos.EXACTLY_ONCE));
+        store().confirmOnly(subscription("a/#", Qos.EXACTLY_ONCE));
 
         assertThat(renamed("plant", "site").clientId()).isEqualTo("mqtt-dq-site");
         assertThat(renamed("factory", "plant").clientId()).isEqualTo("mqtt-dq-site");
@@ -171,7 +171,7 @@ class LocalSessionNotesTest {
     @Test
     void aBridgeKeepsItsSessionWhereItsSourceHasAnotherName() {
         LocalSubscription before = from("cloud");
-        notes().settled(before);
+        store().confirmOnly(before);
 
         assertThat(from("shore").clientId()).isEqualTo(before.clientId()).isEqualTo("mqtt-dq-cloud.site");
     }
@@ -188,15 +188,15 @@ class LocalSessionNotesTest {
 
     @Test
     void aSessionThatHasEndedIsNamedAnew() {
-        notes().settled(subscription("a/#", Qos.EXACTLY_ONCE));
-        notes().ended("mqtt-dq-site");
+        store().confirmOnly(subscription("a/#", Qos.EXACTLY_ONCE));
+        store().ended("mqtt-dq-site");
 
         assertThat(subscription("a/#", Qos.EXACTLY_ONCE, SHARING).clientId()).isEqualTo("mqtt-dq-site-11eeec08");
     }
 
     /** Each time from the file, as after a restart. */
-    private LocalSessionNotes notes() {
-        return new LocalSessionNotes(new DiskCatalog(dataDir), "local-sessions.properties");
+    private SessionStore store() {
+        return new SessionStore(new DiskCatalog(dataDir), "local-sessions.properties");
     }
 
     private LocalSubscription subscription(String filter, Qos qos) {
@@ -204,7 +204,7 @@ class LocalSessionNotesTest {
     }
 
     private LocalSubscription subscription(String filter, Qos qos, Instance instance) {
-        return LocalSubscription.of("site", null, local(qos), Selection.of(new TopicFilter(filter)), instance, notes());
+        return LocalSubscription.of("site", null, local(qos), Selection.of(new TopicFilter(filter)), instance, store());
     }
 
     private static BrokerSettings local(Qos qos) {
@@ -215,12 +215,12 @@ class LocalSessionNotesTest {
 
     private LocalSubscription renamed(String bridge, @Nullable String formerly) {
         Selection all = Selection.of(new TopicFilter("#"));
-        return LocalSubscription.of(bridge, formerly, local(Qos.EXACTLY_ONCE), all, ALONE, notes());
+        return LocalSubscription.of(bridge, formerly, local(Qos.EXACTLY_ONCE), all, ALONE, store());
     }
 
     private LocalSubscription from(String remote) {
         BrokerSettings source = TestSettings.of(
                 BrokerSettings.class, Map.of("name", remote, "broker", new ServerAddress("broker", 1883)));
-        return LocalSubscription.of("site", null, source, Selection.of(new TopicFilter("#")), ALONE, notes());
+        return LocalSubscription.of("site", null, source, Selection.of(new TopicFilter("#")), ALONE, store());
     }
 }

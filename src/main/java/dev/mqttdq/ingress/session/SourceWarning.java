@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 /**
  * A condition at the source broker that loses messages or weakens a guarantee.

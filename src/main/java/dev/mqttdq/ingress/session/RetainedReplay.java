@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.BridgeMessage;
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One request for the retained messages of a source. It tells their copies from live messages on the same connection.
+ * One request for the retained messages of a source. It distinguishes their copies from live messages on the same connection.
  *
  * <p>MQTT 3.1.1 flags exactly the copies. In MQTT 5, live messages keep their retain flag too, so a filter is subscribed with a
  * special identifier for the replay, and with its usual one right afterwards. Without subscription identifiers, and on any later
@@ -78,7 +78,7 @@ public final class RetainedReplay {
         this.connection = connection;
         v5 = connack.features().version() == ProtocolVersion.V5;
         identifiers = v5 && connack.features().subscriptionIdentifiers()
-                ? filters.stream().map(Copies::replayIdentifier).collect(Collectors.toUnmodifiableSet())
+                ? filters.stream().map(SubscriptionIdentifiers::ofReplay).collect(Collectors.toUnmodifiableSet())
                 : Set.of();
         unanswered = new AtomicInteger(filters.size() * (identifiers.isEmpty() ? 1 : 2));
     }
@@ -108,7 +108,7 @@ public final class RetainedReplay {
         } else {
             // One task sends them back to back, because a retained message published in between looks like a copy.
             connection.execute(() -> {
-                connection.subscribe(onWire, Copies.replayIdentifier(filter), qos, SEND_RETAINED, result);
+                connection.subscribe(onWire, SubscriptionIdentifiers.ofReplay(filter), qos, SEND_RETAINED, result);
                 connection.subscribe(onWire, identifier, qos, SEND_NO_RETAINED, result);
             });
         }
@@ -118,7 +118,7 @@ public final class RetainedReplay {
         return current == connection && unanswered.get() > 0;
     }
 
-    boolean isCopy(SubscribingConnection from, InboundPublish publish) {
+    public boolean isCopy(SubscribingConnection from, InboundPublish publish) {
         if (from != connection || !publish.retain()) {
             return false;
         }
@@ -126,11 +126,11 @@ public final class RetainedReplay {
                 || (!failed && !publish.subscriptions().isEmpty() && identifiers.containsAll(publish.subscriptions()));
     }
 
-    boolean includesOwn() {
+    public boolean includesOwn() {
         return request.includeOwn();
     }
 
-    String key() {
+    public String key() {
         return v5 ? request.key() : request.legacyKey();
     }
 }

@@ -1,7 +1,7 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.config.BrokerSettings;
-import dev.mqttdq.ingress.SourceMonitor.Kind;
+import dev.mqttdq.ingress.session.SourceMonitor.Kind;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import java.nio.charset.StandardCharsets;
@@ -11,11 +11,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Follows mosquitto's count of dropped messages, the only sign that its queue for a client has overflowed. The subscription is
- * optional: a refusal is ignored, and a broker that disconnects in response is not asked again. Belongs to the session's loop.
+ * optional: a refusal is ignored, and a broker that disconnects in response gets no further request. Belongs to the session's loop.
  */
-final class BrokerDropWatch {
+public final class BrokerDropWatch {
 
-    static final String TOPIC = "$SYS/broker/publish/messages/dropped";
+    public static final String TOPIC = "$SYS/broker/publish/messages/dropped";
 
     private static final Logger log = LoggerFactory.getLogger(BrokerDropWatch.class);
     static final Pattern COUNT = Pattern.compile("\\d{1,18}");
@@ -64,7 +64,7 @@ final class BrokerDropWatch {
     }
 
     /** @param received the messages that this session has received so far */
-    void observe(byte[] payload, long received) {
+    public void observe(byte[] payload, long received) {
         String text = new String(payload, StandardCharsets.US_ASCII).strip();
         if (!isEnabled() || !COUNT.matcher(text).matches()) {
             return;

@@ -1,13 +1,13 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session at the local broker at one moment.
+ * A snapshot of a source session.
  *
- * @param problem why no messages come in, or where subscribed, what is wrong with them; null while the broker has not
- *     answered yet, and where none are wanted
+ * @param problem why no messages arrive or, if subscribed, what is wrong with them; null while the broker's response is pending, and
+ *     after the session has ended
  * @param warnings the active warnings about the source broker
  */
 public record IngressState(
@@ -35,7 +35,7 @@ public record IngressState(
                         .orElse(null);
     }
 
-    /** Why the broker has not forgotten the session yet, of one that is leaving. */
+    /** Why a session that is being drained has not ended yet. */
     public String whyNotLeft() {
         if (problem != null) {
             return connected ? problem : "local broker not connected: " + problem;
@@ -45,12 +45,12 @@ public record IngressState(
                 : "the session at the local broker has not been ended yet";
     }
 
-    /** Whether this instance wants messages. */
+    /** Whether this instance receives new messages. */
     public enum Presence {
         STAYING,
-        /** Takes what the broker still holds for it. */
+        /** It has unsubscribed, and is storing the broker's backlog. */
         LEAVING,
-        /** The broker has forgotten the session; all it held is stored here. */
+        /** The backlog is stored, and the session has ended. */
         LEFT
     }
 }

@@ -1,8 +1,8 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.ProtocolVersion;
-import dev.mqttdq.ingress.SourceMonitor.Kind;
+import dev.mqttdq.ingress.session.SourceMonitor.Kind;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.Connack;

@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
@@ -93,7 +93,7 @@ final class FilterRequests {
     /**
      * Returns whether a request may have caused the disconnect.
      *
-     * @param working filters that are above suspicion
+     * @param working filters that are known to be granted, and so did not cause it
      */
     boolean disconnected(RemoteException reason, List<TopicFilter> working) {
         working.forEach(unanswered::remove);

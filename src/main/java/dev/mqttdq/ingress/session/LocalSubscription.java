@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.ProtocolVersion;
@@ -14,12 +14,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a bridge asks of its source, which is the local broker or a remote: a persistent session of its own.
+ * Describes the persistent session of a bridge or queue at its source, which is the local broker or a remote.
  *
  * @param bridge the bridge's name
- * @param wanted what the bridge takes
+ * @param wanted the messages that the bridge accepts
  * @param clientId the session's key in the {@link SessionEntries}; unique to this instance. See {@link #wireClientId}.
- * @param shareGroup the group of instances that share the messages (MQTT 5.0 section 4.8.2); null where this one is alone
+ * @param shareGroup the group of instances that share the messages (MQTT 5.0 section 4.8.2); null for a single instance
  * @param targetClientId differs from {@code clientId} until a {@link SessionHandover} has finished
  */
 public record LocalSubscription(
@@ -36,19 +36,18 @@ public record LocalSubscription(
     }
 
     /**
-     * An instance, alone or one of several of which each has a session of its own.
+     * This instance. In a cluster, each instance has its own sessions.
      *
      * @param node its name
-     * @param shareGroup the group that shares the messages; null where it is alone
+     * @param shareGroup the group that shares the messages; null for a single instance
      */
     public record Instance(String node, @Nullable String shareGroup) {}
 
     /**
-     * Names the session after the bridge, and after the instance where that is one of several. A session that the bridge has
-     * already goes on under its name when one instance becomes several, or the other way, or the bridge or its source has another
-     * name: what waits in it must not be lost.
+     * Derives the client ID from the bridge's name and, in a cluster, from the instance's. An existing session keeps its client ID when
+     * clustering is switched on or off, or the bridge or its source is renamed, so that its backlog is not lost.
      *
-     * @param formerly the bridge's name before; null for none
+     * @param formerly the bridge's former name; null for none
      */
     public static LocalSubscription of(
             String bridge,
@@ -56,7 +55,7 @@ public record LocalSubscription(
             BrokerSettings source,
             Selection wanted,
             Instance instance,
-            LocalSessionNotes sessions) {
+            SessionStore sessions) {
         for (String owner : formerly == null ? List.of(bridge) : List.of(bridge, formerly)) {
             String alone = prefix(source) + owner;
             String clustered = alone + "-" + ClientIdHash.of(instance.node());
@@ -76,22 +75,22 @@ public record LocalSubscription(
                     .orElse(exact);
             return new LocalSubscription(bridge, source, wanted, known, null, target);
         }
-        String clientId =
-                sessions.claim(bridge, formerly, source.server()).orElseGet(() -> sessions.free(name, bridge));
+        String clientId = sessions.claim(bridge, formerly, source.server())
+                .orElseGet(() -> sessions.unusedClientId(name, bridge));
         String target = sessions.clientIds(bridge, source.server()).stream()
                 .filter(known -> hasCurrentPrefix(known, bridge, source))
                 .findFirst()
-                .orElseGet(() -> sessions.free(name, bridge));
+                .orElseGet(() -> sessions.unusedClientId(name, bridge));
         return new LocalSubscription(
                 bridge, source, wanted, clientId, siteGroup(instance.shareGroup(), source, wanted), target);
     }
 
     /** For one of several bridges that subscribe with an exact client ID: each needs a session key of its own. */
-    public LocalSubscription sharingClientId(LocalSessionNotes sessions) {
+    public LocalSubscription sharingClientId(SessionStore sessions) {
         if (sessions.clientIds(bridge, source.server()).contains(targetClientId)) {
             return this;
         }
-        String key = sessions.free(SessionEntries.sharedKey(targetClientId, bridge), bridge);
+        String key = sessions.unusedClientId(SessionEntries.sharedKey(targetClientId, bridge), bridge);
         boolean hasSession = !sessions.clientIds(bridge, source.server()).isEmpty();
         return new LocalSubscription(bridge, source, wanted, hasSession ? clientId : key, shareGroup, key);
     }
@@ -102,7 +101,7 @@ public record LocalSubscription(
     }
 
     /** The client ID of the session that a bridge, configured or not, has at a broker. */
-    public static Optional<String> storedClientId(String bridge, BrokerSettings source, LocalSessionNotes sessions) {
+    public static Optional<String> storedClientId(String bridge, BrokerSettings source, SessionStore sessions) {
         sessions.claimLegacy(bridge, List.of(prefix(source) + bridge), source.server());
         return sessions.claim(bridge, null, source.server());
     }
@@ -133,51 +132,51 @@ public record LocalSubscription(
                 : settings.with(settings.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, false));
     }
 
-    /** The same, or under the name of a session that has this part in it, where only that is there: it was named otherwise then. */
-    public LocalSubscription orKnownBy(String part, LocalSessionNotes sessions) {
+    /** Falls back to an existing session whose client ID contains this part, if this client ID has none. */
+    public LocalSubscription orKnownBy(String part, SessionStore sessions) {
         return sessions.knownBy(part, clientId, source.server())
                 .map(known -> new LocalSubscription(bridge, source, wanted, known, shareGroup))
                 .orElse(this);
     }
 
-    /** With the remote's name, so that a bridge whose source changes leaves no session behind that nobody knows of. */
+    /** Includes the remote's name, so that the old session keeps its entry when a bridge changes its source. */
     private static String prefix(BrokerSettings source) {
         return source.isLocal() ? source.clientidPrefix() : source.clientidPrefix() + source.name() + ".";
     }
 
-    /** What is subscribed to: all else is matched by these as well. */
-    List<TopicFilter> filters() {
+    /** The filters to subscribe to. They cover all other configured filters. */
+    public List<TopicFilter> filters() {
         return wanted.filter().widest();
     }
 
-    /** A filter on the wire. */
+    /** A filter as it appears in SUBSCRIBE. */
     String onWire(TopicFilter one) {
         return shareGroup == null ? one.value() : "$share/" + shareGroup + "/" + one.value();
     }
 
     /** Reverses {@link #onWire}, for any share group. */
-    static TopicFilters withoutShareGroup(List<String> onWire) {
+    public static TopicFilters withoutShareGroup(List<String> onWire) {
         return new TopicFilters(onWire.stream()
                 .map(filter -> new TopicFilter(filter.replaceFirst("^\\$share/[^/]+/", "")))
                 .toList());
     }
 
-    /** All that is subscribed to, as on the wire. */
+    /** The {@link #filters} as they appear in SUBSCRIBE. */
     public List<String> subscribedFilters() {
         return filters().stream().map(this::onWire).toList();
     }
 
-    /** Whether several filters may match a message, and the broker is to say which. */
-    boolean areCopiesNumbered() {
+    /** Whether filters overlap, so that subscription identifiers are needed to recognize duplicates. */
+    public boolean needsIdentifiers() {
         return source.protoVer() == ProtocolVersion.V5
                 && !wanted.filter().overlapping().isEmpty();
     }
 
     /**
-     * Whether subscribing once more to the same would bring retained messages again. Otherwise it is done at each
-     * connection: it costs nothing, and puts right whatever the broker has forgotten.
+     * Whether repeating a SUBSCRIBE would replay retained messages. If not, it is repeated on each connection, which is cheap and
+     * restores any subscription that the broker has lost.
      */
-    boolean askingAgainReplays(ProtocolVersion negotiated) {
+    boolean resubscribingReplays(ProtocolVersion negotiated) {
         return negotiated != ProtocolVersion.V5 || source.retainHandling() == 0;
     }
 }

@@ -1,15 +1,17 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.StoredProperties;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored entries behind {@link LocalSessionNotes}, by session key. A key is a client ID or, for one of several bridges that
+ * The stored entries behind {@link SessionStore}, by session key. A key is a client ID or, for one of several bridges that
  * subscribe with the same exact client ID, that ID with the bridge's name. Such keys have a document of their own, so that every key
  * of the main document is a client ID. Thread-safe.
  */
@@ -18,14 +20,19 @@ final class SessionEntries {
     /** MQTT does not allow it in a client ID. */
     private static final char SEPARATOR = '\0';
 
+    private static final String SHARED_SUFFIX = ".shared";
     private static final int SHARED_VERSION = 1;
 
+    private final Catalog catalog;
+    private final String document;
     private final StoredProperties main;
     private final StoredProperties shared;
 
     SessionEntries(StoredProperties main, Catalog catalog, String document, Consumer<String> onFailure) {
         this.main = main;
-        shared = new StoredProperties(catalog, document + ".shared", SHARED_VERSION, onFailure);
+        this.catalog = catalog;
+        this.document = document;
+        shared = new StoredProperties(catalog, document + SHARED_SUFFIX, SHARED_VERSION, onFailure);
     }
 
     static String sharedKey(String clientId, String bridge) {
@@ -57,6 +64,16 @@ final class SessionEntries {
     /** @param value null to remove the entry */
     void put(String key, @Nullable String value) {
         document(key).put(key, value);
+    }
+
+    /** Only a shared catalog writes asynchronously. It keeps the order of updates, so an empty one serves as a barrier. */
+    CompletableFuture<?> flush(String key) {
+        if (!catalog.isShared()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        // The update that failed has already been logged.
+        return catalog.update(key.indexOf(SEPARATOR) < 0 ? document : document + SHARED_SUFFIX, Optional::orElseThrow)
+                .exceptionally(failure -> null);
     }
 
     long modifications() {

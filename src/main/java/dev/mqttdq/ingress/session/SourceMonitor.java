@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.message.Labelled;
 import java.time.Duration;
@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs, counts and remembers the {@link SourceWarning}s of one bridge or queue. Thread-safe. */
+/** Logs, counts and keeps the {@link SourceWarning}s of one bridge or queue. Thread-safe. */
 public final class SourceMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(SourceMonitor.class);
@@ -83,8 +83,12 @@ public final class SourceMonitor {
         show(kind, degraded, message, advice);
     }
 
-    /** Shows a warning that the caller logs. */
-    synchronized void show(Kind kind, boolean degraded, String message, String advice) {
+    /** Shows that a message was dropped; the caller logs it. */
+    public void messageDiscarded(String message, String advice) {
+        show(Kind.MESSAGE_DISCARDED, true, message, advice);
+    }
+
+    private synchronized void show(Kind kind, boolean degraded, String message, String advice) {
         raised.put(kind, new Raised(new SourceWarning(kind.label(), message, advice, degraded), nanoTime.getAsLong()));
     }
 
@@ -97,7 +101,7 @@ public final class SourceMonitor {
     }
 
     /** Conditions depend on the settings, so a rebuilt session determines them again. */
-    synchronized void clearConditions() {
+    public synchronized void clearConditions() {
         raised.keySet().removeIf(kind -> !kind.event);
     }
 }

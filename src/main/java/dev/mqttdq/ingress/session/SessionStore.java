@@ -1,5 +1,6 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
+import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.StoredProperties;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -20,20 +22,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sessions that this instance has at brokers it subscribes at, and what they are subscribed to, in a file: by client id, the server,
- * the bridge, then a line of QoS and filter for each. Without it, a session whose bridge was removed or whose filter was changed while
- * the process was away would go on collecting messages for nobody, and one whose bridge or remote has another name would be left with
- * what waits in it. Thread-safe.
+ * The stored record of this instance's sessions at source brokers. Each entry holds the server, the bridge, and one line with QoS and
+ * filter for each subscription. Without it, a session would keep collecting messages for a bridge or filter that was removed while the
+ * service was stopped, and renaming a bridge or remote would abandon the session's backlog. Thread-safe.
  */
-public final class LocalSessionNotes {
+public final class SessionStore {
 
-    private static final Logger log = LoggerFactory.getLogger(LocalSessionNotes.class);
+    private static final Logger log = LoggerFactory.getLogger(SessionStore.class);
 
-    /** Its line. */
+    /** The index of the bridge's line in an entry. */
     private static final int BRIDGE = 1;
 
     /** Version 1 had no line for the bridge. Versions 1 and 2 had no header, so each entry is recognized by its shape. */
     private static final int VERSION = 3;
+
+    private static final int PROTOCOLS_VERSION = 1;
 
     /** The bridge of a version 1 entry, until one claims it by its client ID. */
     private static final String UNCLAIMED = "";
@@ -41,21 +44,26 @@ public final class LocalSessionNotes {
     /** Replaces the QoS of a filter that the broker has not granted. Every release then sees a difference, and subscribes again. */
     private static final String UNCONFIRMED = "? ";
 
-    private final SessionEntries notes;
+    private final SessionEntries entries;
     private final DropBaselines dropBaselines;
+
+    /** The protocol version of each session whose last connection did not use MQTT 5. */
+    private final StoredProperties legacyProtocols;
+
     private volatile BooleanSupplier mayUnsubscribe = () -> true;
     private Map<String, List<String>> clientIdsByBridge = Map.of();
     private long indexedModifications = -1;
     /** Bridge names by session key, for each server and client ID. A copy, because I/O threads must not wait for the catalog. */
     private volatile Map<List<String>, Map<String, String>> sharedSessions = Map.of();
 
-    public LocalSessionNotes(Catalog catalog, String key) {
+    public SessionStore(Catalog catalog, String key) {
         dropBaselines = new DropBaselines(catalog, key + ".drops");
         // A session works without its entry; only a later change of its filter might not be noticed.
         Consumer<String> onFailure = reason -> log.warn("Cannot save the broker sessions: {}", reason);
+        legacyProtocols = new StoredProperties(catalog, key + ".protocols", PROTOCOLS_VERSION, onFailure);
         StoredProperties main = new StoredProperties(catalog, key, VERSION, onFailure);
-        main.migrate(LocalSessionNotes::migrate);
-        notes = new SessionEntries(main, catalog, key, onFailure);
+        main.migrate(SessionStore::migrate);
+        entries = new SessionEntries(main, catalog, key, onFailure);
         indexSharedSessions();
     }
 
@@ -71,7 +79,7 @@ public final class LocalSessionNotes {
 
     private void indexSharedSessions() {
         Map<List<String>, Map<String, String>> index = new HashMap<>();
-        for (String shared : notes.sharedNames()) {
+        for (String shared : entries.sharedNames()) {
             String clientId = SessionEntries.clientId(shared);
             for (String key : List.of(shared, clientId)) {
                 List<String> lines = lines(key);
@@ -86,10 +94,7 @@ public final class LocalSessionNotes {
 
     /** Every filter to which this session may be subscribed. */
     synchronized List<String> filters(String key) {
-        return lines(key).stream()
-                .skip(BRIDGE + 1)
-                .map(LocalSessionNotes::filter)
-                .toList();
+        return lines(key).stream().skip(BRIDGE + 1).map(SessionStore::filter).toList();
     }
 
     /** Keeps the filters of other configurations subscribed while another instance may still want them. */
@@ -97,16 +102,30 @@ public final class LocalSessionNotes {
         mayUnsubscribe = agreed;
     }
 
-    boolean mayUnsubscribe() {
+    public boolean mayUnsubscribe() {
         return mayUnsubscribe.getAsBoolean();
     }
 
     public Set<String> allClientIds() {
-        return notes.names();
+        return entries.names();
     }
 
     DropBaselines dropBaselines() {
         return dropBaselines;
+    }
+
+    /** Whether the session's last connection used a version before MQTT 5. */
+    boolean usedLegacyProtocol(String key) {
+        return legacyProtocols.get(key) != null;
+    }
+
+    void recordProtocol(String key, ProtocolVersion negotiated) {
+        legacyProtocols.put(key, negotiated == ProtocolVersion.V5 ? null : negotiated.name());
+    }
+
+    /** Completes when all earlier changes of this session's entry are durable or have failed. */
+    CompletableFuture<?> flush(String key) {
+        return entries.flush(key);
     }
 
     private static String migrate(String entry) {
@@ -135,10 +154,7 @@ public final class LocalSessionNotes {
         put(clientId, lines);
     }
 
-    /**
-     * The client id of the session that a bridge has at this server, whatever it is called after. Sessions under its
-     * former name become its own.
-     */
+    /** The client ID of a bridge's session at this server. Sessions of its former name are first assigned to it. */
     synchronized Optional<String> claim(String bridge, @Nullable String formerly, String server) {
         if (formerly != null) {
             // If the bridge has a session of its own too, a SessionHandover drains one of them.
@@ -161,9 +177,9 @@ public final class LocalSessionNotes {
 
     /** Cached, because the lifecycle looks up every bridge and queue in each pass. */
     private Map<String, List<String>> clientIdsByBridge() {
-        long modifications = notes.modifications();
+        long modifications = entries.modifications();
         if (modifications != indexedModifications) {
-            clientIdsByBridge = notes.names().stream()
+            clientIdsByBridge = entries.names().stream()
                     .collect(Collectors.groupingBy(clientId ->
                             lines(clientId).stream().skip(BRIDGE).findFirst().orElse(UNCLAIMED)));
             indexedModifications = modifications;
@@ -177,14 +193,14 @@ public final class LocalSessionNotes {
     }
 
     /** Filters of an earlier configuration to which the session may still be subscribed. */
-    synchronized List<String> earlierFilters(LocalSubscription subscription) {
-        return besides(subscription).stream().map(LocalSessionNotes::filter).toList();
+    public synchronized List<String> earlierFilters(LocalSubscription subscription) {
+        return earlierLines(subscription).stream().map(SessionStore::filter).toList();
     }
 
-    /** This client id for a bridge, or one that begins so where another bridge has it. */
-    synchronized String free(String clientId, String bridge) {
+    /** This client ID, with a numeric suffix if another bridge already uses it. */
+    synchronized String unusedClientId(String clientId, String bridge) {
         String free = clientId;
-        for (int number = 2; notes.get(free) != null && !isOf(bridge, free); number++) {
+        for (int number = 2; entries.get(free) != null && !isOf(bridge, free); number++) {
             free = clientId + "-" + number;
         }
         return free;
@@ -195,16 +211,16 @@ public final class LocalSessionNotes {
         return lines.size() > BRIDGE && lines.get(BRIDGE).equals(bridge);
     }
 
-    /** A session at this server whose client id has this part in it; empty where the one of a client id is there, or none. */
+    /** A session at this server whose client ID contains this part; empty if {@code clientId} itself has a session. */
     synchronized Optional<String> knownBy(String part, String clientId, String server) {
-        return notes.get(clientId) != null
+        return entries.get(clientId) != null
                 ? Optional.empty()
-                : notes.names().stream()
+                : entries.names().stream()
                         .filter(known -> known.contains(part) && isAt(server, lines(known)))
                         .findFirst();
     }
 
-    /** The filters that the broker has granted to this session for the configured QoS, so that asking again would change nothing. */
+    /** The filters that the broker has granted to this session for the configured QoS, and that need no new SUBSCRIBE. */
     synchronized List<TopicFilter> confirmed(LocalSubscription subscription) {
         List<String> lines = exists(subscription) ? lines(subscription.clientId()) : List.of();
         return subscription.filters().stream()
@@ -218,11 +234,11 @@ public final class LocalSessionNotes {
                 .map(filter -> granted.contains(filter)
                         ? confirmedLine(subscription, filter)
                         : UNCONFIRMED + subscription.onWire(filter));
-        note(subscription, Stream.concat(besides(subscription).stream(), configured));
+        save(subscription, Stream.concat(earlierLines(subscription).stream(), configured));
     }
 
     /**
-     * Notes a session before its broker is asked to subscribe.
+     * Records a session before it subscribes.
      *
      * @return other filters that the same session may still be subscribed to at the same server
      */
@@ -231,17 +247,17 @@ public final class LocalSessionNotes {
         return earlierFilters(subscription);
     }
 
-    /** The session is subscribed to this and to nothing else. */
-    synchronized void settled(LocalSubscription subscription) {
-        note(subscription, subscribed(subscription));
+    /** Records that the session has exactly the configured filters. */
+    synchronized void confirmOnly(LocalSubscription subscription) {
+        save(subscription, subscribed(subscription));
     }
 
-    /** The session may no longer be subscribed to this, for its broker is asked to take it out. */
+    /** Removes the configured filters from the entry, before they are unsubscribed. */
     synchronized void leaving(LocalSubscription subscription) {
-        note(subscription, besides(subscription).stream());
+        save(subscription, earlierLines(subscription).stream());
     }
 
-    private List<String> besides(LocalSubscription subscription) {
+    private List<String> earlierLines(LocalSubscription subscription) {
         List<String> lines = lines(subscription.clientId());
         return isAt(subscription.source().server(), lines)
                 ? lines.stream()
@@ -251,14 +267,15 @@ public final class LocalSessionNotes {
                 : List.of();
     }
 
-    /** The broker has forgotten the session of this client id. */
+    /** Removes a session that the broker has discarded. */
     synchronized void ended(String clientId) {
         dropBaselines.remove(clientId);
-        notes.put(clientId, null);
+        entries.put(clientId, null);
+        legacyProtocols.put(clientId, null);
         indexSharedSessions();
     }
 
-    /** Client ids of sessions at this server that belong to none of the bridges of these. */
+    /** The sessions at this server whose bridges own none of these client IDs. */
     public synchronized List<String> others(Collection<String> clientIds, String server) {
         List<String> bridges = clientIds.stream()
                 .map(this::lines)
@@ -266,7 +283,7 @@ public final class LocalSessionNotes {
                 .map(lines -> lines.get(BRIDGE))
                 .toList();
         Set<String> used = new HashSet<>(clientIds);
-        return notes.names().stream()
+        return entries.names().stream()
                 .filter(clientId -> !used.contains(clientId))
                 .filter(clientId -> bridges.stream().noneMatch(bridge -> isOf(bridge, clientId)))
                 .filter(clientId -> isAt(server, lines(clientId)))
@@ -279,7 +296,7 @@ public final class LocalSessionNotes {
     }
 
     private List<String> lines(String clientId) {
-        String value = notes.get(clientId);
+        String value = entries.get(clientId);
         return value == null ? List.of() : value.lines().toList();
     }
 
@@ -295,17 +312,17 @@ public final class LocalSessionNotes {
         return line.substring(2);
     }
 
-    private void note(LocalSubscription subscription, Stream<String> subscribed) {
-        put(subscription.clientId(), noted(subscription, subscribed));
+    private void save(LocalSubscription subscription, Stream<String> subscribed) {
+        put(subscription.clientId(), entry(subscription, subscribed));
     }
 
-    private static List<String> noted(LocalSubscription subscription, Stream<String> subscribed) {
+    private static List<String> entry(LocalSubscription subscription, Stream<String> subscribed) {
         return Stream.concat(Stream.of(subscription.source().server(), subscription.bridge()), subscribed)
                 .toList();
     }
 
     private void put(String clientId, List<String> lines) {
-        notes.put(clientId, String.join("\n", lines));
+        entries.put(clientId, String.join("\n", lines));
         indexSharedSessions();
     }
 }

@@ -1,9 +1,10 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
-import dev.mqttdq.ingress.IngressState.Presence;
-import dev.mqttdq.ingress.SourceMonitor.Kind;
+import dev.mqttdq.ingress.session.IngressState.Presence;
+import dev.mqttdq.ingress.session.SourceMonitor.Kind;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.MessageListener;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -12,13 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the active {@link LocalSession}, and moves to a new client ID without loss when {@code clientid_prefix} has changed. The new
+ * Owns the active {@link SourceSession}, and moves to a new client ID without loss when {@code clientid_prefix} has changed. The new
  * session subscribes first and then disconnects, so that the broker queues for it while the old one is drained and ended. That keeps
  * the order; messages published while both are subscribed arrive twice. An interrupted handover is repeated at the next start.
  *
  * <p>Belongs to the loop; any thread may call {@link #state} and {@link #subscribed}.
  */
-final class SessionHandover {
+public final class SessionHandover {
 
     private static final Logger log = LoggerFactory.getLogger(SessionHandover.class);
     private static final Duration POLL = Duration.ofMillis(20);
@@ -32,44 +33,36 @@ final class SessionHandover {
         DONE
     }
 
-    /** Creates a session. Unless it consumes, it acknowledges nothing and the broker keeps its messages. */
-    interface SessionFactory {
-        LocalSession create(LocalSubscription subscription, boolean consumes);
-    }
-
     private final LocalSubscription target;
     private final Deque<String> oldClientIds;
     private final EventLoop loop;
-    private final SourceMonitor monitor;
-    private final SessionFactory factory;
+    private final SessionContext context;
+    private final Intake intake;
     private final CompletableFuture<Void> subscribed = new CompletableFuture<>();
-    private volatile LocalSession session;
+    private volatile SourceSession session;
     private volatile Phase phase;
     private volatile boolean leaving;
     private boolean stopped;
 
-    SessionHandover(
-            LocalSubscription subscription,
-            LocalSessionNotes notes,
-            EventLoop loop,
-            SourceMonitor monitor,
-            SessionFactory factory) {
-        this.loop = loop;
-        this.monitor = monitor;
-        this.factory = factory;
+    public SessionHandover(LocalSubscription subscription, SessionContext context, Intake intake) {
+        this.context = context;
+        this.intake = intake;
+        loop = context.runtime().loop();
         target = subscription.withClientId(subscription.targetClientId());
         oldClientIds = new ArrayDeque<>(
-                notes.clientIds(target.bridge(), target.source().server()));
+                context.store().clientIds(target.bridge(), target.source().server()));
         oldClientIds.remove(target.clientId());
         phase = oldClientIds.isEmpty() ? Phase.DONE : Phase.SUBSCRIBING_NEW;
-        session = factory.create(target, phase == Phase.DONE);
+        // Until the old sessions are drained, the new one acknowledges nothing, so that the broker keeps its messages.
+        session = new SourceSession(
+                target, context, intake, phase == Phase.DONE ? intake.newListener() : MessageListener.NONE);
     }
 
-    LocalSession session() {
+    public SourceSession session() {
         return session;
     }
 
-    IngressState state() {
+    public IngressState state() {
         boolean done = phase == Phase.DONE;
         IngressState state = session.state();
         return done
@@ -79,23 +72,23 @@ final class SessionHandover {
     }
 
     /** Completes when the broker first grants the subscription. */
-    CompletableFuture<Void> subscribed() {
+    public CompletableFuture<Void> subscribed() {
         return subscribed;
     }
 
-    void start() {
+    public void start() {
         stopped = false;
         var unused = session.subscribed().thenRun(() -> subscribed.complete(null));
         session.start();
         advance();
     }
 
-    void stop() {
+    public void stop() {
         stopped = true;
         session.stop();
     }
 
-    void setLeaving(boolean leave) {
+    public void setLeaving(boolean leave) {
         leaving = leave;
         if (phase == Phase.DONE && leave) {
             session.leave();
@@ -117,13 +110,15 @@ final class SessionHandover {
             oldClientIds.remove();
             nextSession();
         } else if (session.disconnects() >= MAX_DISCONNECTS || (state.connected() && state.problem() != null)) {
-            monitor.warn(
-                    Kind.HANDOVER_INCOMPLETE,
-                    true,
-                    "the previous session '%s' could not be drained (%s) and may still hold messages"
-                            .formatted(
-                                    Printable.of(SessionEntries.clientId(oldClientIds.remove())), state.whyNotLeft()),
-                    "Make sure that this client ID is authorized and that no other site uses it, then restart the service");
+            context.monitor()
+                    .warn(
+                            Kind.HANDOVER_INCOMPLETE,
+                            true,
+                            "the previous session '%s' could not be drained (%s) and may still hold messages"
+                                    .formatted(
+                                            Printable.of(SessionEntries.clientId(oldClientIds.remove())),
+                                            state.whyNotLeft()),
+                            "Make sure that this client ID is authorized and that no other site uses it, then restart the service");
             nextSession();
         }
         loop.schedule(POLL, this::advance);
@@ -132,7 +127,8 @@ final class SessionHandover {
     private void nextSession() {
         session.stop();
         String old = oldClientIds.peek();
-        session = factory.create(old == null ? target : target.withClientId(old), true);
+        session = new SourceSession(
+                old == null ? target : target.withClientId(old), context, intake, intake.newListener());
         phase = old == null ? Phase.DONE : Phase.DRAINING_OLD;
         if (old != null) {
             log.info(

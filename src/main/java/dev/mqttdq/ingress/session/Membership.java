@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress;
+package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
@@ -12,18 +12,18 @@ final class Membership implements SessionMember {
 
     private final String key;
     private final String server;
-    private final LocalSessionNotes notes;
+    private final SessionStore store;
     private final TopicFilters wanted;
     private final TopicFilters stored;
     private volatile boolean leaving;
 
     /** @param wanted the configured filters; none for a bridge that only has to be removed from the session */
-    Membership(String key, String server, LocalSessionNotes notes, TopicFilters wanted) {
+    Membership(String key, String server, SessionStore store, TopicFilters wanted) {
         this.key = key;
         this.server = server;
-        this.notes = notes;
+        this.store = store;
         this.wanted = wanted;
-        stored = LocalSubscription.withoutShareGroup(notes.filters(key));
+        stored = LocalSubscription.withoutShareGroup(store.filters(key));
     }
 
     void setLeaving(boolean leaving) {
@@ -37,7 +37,7 @@ final class Membership implements SessionMember {
 
     @Override
     public Map<String, String> members() {
-        return notes.members(key, server);
+        return store.members(key, server);
     }
 
     @Override

@@ -1,0 +1,145 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.ingress.session.LocalSubscription;
+import dev.mqttdq.ingress.session.Selection;
+import dev.mqttdq.ingress.session.SessionStore;
+import dev.mqttdq.ingress.session.SourceMonitor;
+import dev.mqttdq.message.Hops;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.mqtt.InboundPublish;
+import dev.mqttdq.store.DropReason;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Decides which received messages are stored, and counts those that are dropped. A rejected message is acknowledged, because the broker
+ * would otherwise redeliver it forever. Belongs to the connection's thread, except where a method says otherwise.
+ */
+final class MessageFilter {
+
+    private static final long LOOP_VISIBLE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private final LocalSubscription subscription;
+    private final SessionStore sessions;
+    private final EnqueueCounter enqueued;
+    private final SourceMonitor monitor;
+    private final LongSupplier nanoTime;
+    private final OverlapDeduplicator overlaps;
+
+    /** Filters of an earlier configuration, for which the session may still deliver messages. */
+    private final TopicFilters earlierFilters;
+
+    private volatile BooleanSupplier storeQos0 = () -> true;
+    private volatile long lastLoopNanos;
+
+    MessageFilter(
+            LocalSubscription subscription,
+            SessionStore sessions,
+            EnqueueCounter enqueued,
+            SourceMonitor monitor,
+            LongSupplier nanoTime) {
+        this.subscription = subscription;
+        this.sessions = sessions;
+        this.enqueued = enqueued;
+        this.monitor = monitor;
+        this.nanoTime = nanoTime;
+        overlaps = new OverlapDeduplicator(subscription);
+        earlierFilters = LocalSubscription.withoutShareGroup(sessions.earlierFilters(subscription));
+        lastLoopNanos = nanoTime.getAsLong() - LOOP_VISIBLE_NANOS;
+    }
+
+    /** The condition is evaluated for each QoS 0 message. Any thread may call. */
+    void storeQos0If(BooleanSupplier condition) {
+        storeQos0 = condition;
+    }
+
+    /** Whether a message was recently dropped for {@code max_hops}. Any thread may call. */
+    boolean isLooping() {
+        return nanoTime.getAsLong() - lastLoopNanos < LOOP_VISIBLE_NANOS;
+    }
+
+    /** Whether a configured filter matches the topic. */
+    boolean matches(String topic) {
+        return subscription.wanted().filter().matches(topic);
+    }
+
+    /** @param includeOwn whether to accept a message that this site has forwarded before */
+    boolean accepts(InboundPublish publish, boolean includeOwn) {
+        Selection wanted = subscription.wanted();
+        String topic = publish.topic();
+        if (wanted.skips(publish, includeOwn) || overlaps.isDuplicate(publish)) {
+            return false;
+        }
+        if (publish.skipped() != null) {
+            discard(topic, publish.skipped());
+            return false;
+        }
+        if (!matches(topic)) {
+            if (!earlierFilters.matches(topic)) {
+                discard(
+                        DropReason.UNMATCHED,
+                        topic,
+                        "its topic matches no configured filter",
+                        "Write the filter as the broker delivers the topic; RabbitMQ turns . into /");
+                return false;
+            }
+            // While configurations differ, an earlier filter may be the one that another instance wants.
+            if (sessions.mayUnsubscribe()) {
+                return false;
+            }
+        }
+        if (wanted.maxHops() > 0 && Hops.of(publish.properties()) >= wanted.maxHops()) {
+            String cause = "it was already forwarded max_hops times, which indicates a bridge loop";
+            enqueued.drop(DropReason.LOOP, topic, cause);
+            lastLoopNanos = nanoTime.getAsLong();
+            return false;
+        }
+        if (publish.qos() == Qos.AT_MOST_ONCE && !storeQos0.getAsBoolean()) {
+            enqueued.drop(DropReason.OFFLINE);
+            return false;
+        }
+        return true;
+    }
+
+    /** Counts a message that a shared connection discarded, and that the broker will not redeliver. */
+    void overflowed(String topic) {
+        discard(
+                DropReason.OVERFLOW,
+                topic,
+                "it could not be stored, and the shared connection had to keep reading for its other users",
+                "Publish with QoS 1 and keep " + subscription.source().key() + ".session_expiry_s above 0");
+    }
+
+    private void discard(String topic, InboundPublish.Skipped skipped) {
+        String limit = subscription.source().key() + ".max_packet_size";
+        switch (skipped.defect()) {
+            case TOO_LARGE ->
+                discard(
+                        DropReason.TOO_LARGE,
+                        topic,
+                        "it has " + skipped.packetBytes() + " bytes, more than " + limit,
+                        "Raise " + limit + ", and the heap size if necessary");
+            case INVALID_TOPIC ->
+                discard(
+                        DropReason.INVALID_TOPIC,
+                        topic,
+                        "its topic is empty or contains +, # or NUL",
+                        "Change the publisher's topic; RabbitMQ turns * into +");
+            case MALFORMED_PROPERTIES ->
+                discard(
+                        DropReason.MALFORMED,
+                        topic,
+                        "its MQTT 5 properties cannot be decoded",
+                        "Correct the publisher, or report the fault to the broker's vendor");
+        }
+    }
+
+    private void discard(DropReason reason, String topic, String cause, String advice) {
+        monitor.messageDiscarded(
+                "a message for " + Printable.of(topic) + " was dropped (" + reason.label() + "): " + cause, advice);
+        enqueued.drop(reason, topic, cause);
+    }
+}

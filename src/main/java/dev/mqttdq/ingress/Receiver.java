@@ -1,0 +1,205 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.ingress.session.BrokerDropWatch;
+import dev.mqttdq.ingress.session.Intake;
+import dev.mqttdq.ingress.session.RetainedMessages;
+import dev.mqttdq.ingress.session.RetainedReplay;
+import dev.mqttdq.ingress.session.SessionContext;
+import dev.mqttdq.ingress.session.SourceSession;
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.InboundPublish;
+import dev.mqttdq.mqtt.MessageListener;
+import dev.mqttdq.mqtt.ReceiveBudget;
+import dev.mqttdq.mqtt.RemoteException;
+import dev.mqttdq.mqtt.RemoteException.Reason;
+import dev.mqttdq.mqtt.SharedSubscriptionProbe;
+import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.store.StorageException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns received packets into {@link Arrival}s, and tracks their memory and acknowledgements until they are stored. Packets arrive on
+ * the connection's thread, which must not block; their outcomes arrive on the partitions' threads.
+ */
+final class Receiver implements Intake {
+
+    private final EventLoop loop;
+    private final InstantSource wallClock;
+    private final ReceiveBudget budget;
+    private final RetainedMessages retained;
+    private final BrokerDropWatch dropWatch;
+    private final MessageFilter filter;
+    private final EnqueueCounter enqueued;
+    private final Supplier<SourceSession> session;
+    private final Consumer<Arrival.Batch> output;
+    private final AtomicLong arrivals = new AtomicLong();
+    private volatile @Nullable AckSequence acknowledgements;
+
+    /** @param session the active session; called on the loop only */
+    Receiver(
+            SessionContext context,
+            MessageFilter filter,
+            EnqueueCounter enqueued,
+            Supplier<SourceSession> session,
+            Consumer<Arrival.Batch> output) {
+        loop = context.runtime().loop();
+        wallClock = context.runtime().wallClock();
+        budget = context.budget();
+        retained = context.retained();
+        dropWatch = context.dropWatch();
+        this.filter = filter;
+        this.enqueued = enqueued;
+        this.session = session;
+        this.output = output;
+    }
+
+    @Override
+    public MessageListener newListener() {
+        return new Listener();
+    }
+
+    @Override
+    public long arrivals() {
+        return arrivals.get();
+    }
+
+    @Override
+    public boolean isIdle() {
+        SubscribingConnection connection = session.get().connection();
+        AckSequence sequence = acknowledgements;
+        boolean unacknowledged = sequence != null && sequence.connection() == connection && sequence.size() > 0;
+        return budget.held() == 0 && !unacknowledged && (connection == null || connection.isCaughtUp());
+    }
+
+    /** The arrival time of the oldest unacknowledged message. */
+    Optional<Long> oldestSinceNanos() {
+        AckSequence sequence = acknowledgements;
+        return sequence == null ? Optional.empty() : sequence.oldestSinceNanos();
+    }
+
+    private void receive(
+            SubscribingConnection connection, List<InboundPublish> publishes, Qos2Deduplicator unreleased) {
+        boolean skipRetained = retained.areSkippedOn(connection);
+        RetainedReplay replay = retained.replay();
+        AckSequence sequence = sequence(connection);
+        long now = loop.nanoTime();
+        long arrivedAt = wallClock.millis();
+        long bytes = 0;
+        List<Arrival> accepted = new ArrayList<>(publishes.size());
+        for (InboundPublish publish : publishes) {
+            AckSequence.Ticket ticket =
+                    publish.qos() == Qos.AT_MOST_ONCE ? null : sequence.open(publish.packetId(), publish.qos(), now);
+            if (ticket != null && unreleased.isRedelivery(publish, ticket)) {
+                continue;
+            }
+            RetainedReplay origin = replay != null && replay.isCopy(connection, publish) ? replay : null;
+            if (isApplicationMessage(publish)
+                    && !(skipRetained && publish.retain())
+                    && filter.accepts(publish, origin != null && origin.includesOwn())) {
+                BridgeMessage message = publish.message(arrivedAt);
+                if (retained.policy().admit(message, origin != null)) {
+                    bytes += message.weight();
+                    accepted.add(new Arrival(this, message, origin == null ? null : origin.key(), ticket, now));
+                    continue;
+                }
+            }
+            if (ticket != null) {
+                ticket.complete();
+            }
+        }
+        if (!accepted.isEmpty()) {
+            budget.take(bytes);
+            output.accept(new Arrival.Batch(accepted));
+        }
+    }
+
+    /** Counts the message, unless it belongs to this service's own monitoring. */
+    private boolean isApplicationMessage(InboundPublish publish) {
+        String topic = publish.topic();
+        if (topic.equals(BrokerDropWatch.TOPIC)) {
+            long received = arrivals.get();
+            loop.execute(() -> dropWatch.observe(publish.payload(), received));
+            if (!filter.matches(topic)) {
+                return false;
+            }
+        } else if (topic.startsWith(SharedSubscriptionProbe.TOPIC_PREFIX)) {
+            return false;
+        }
+        arrivals.incrementAndGet();
+        return true;
+    }
+
+    /** Starts a sequence at the first message of a connection, which can arrive before the session is notified of it. */
+    private AckSequence sequence(SubscribingConnection connection) {
+        AckSequence sequence = acknowledgements;
+        if (sequence == null || sequence.connection() != connection) {
+            sequence = new AckSequence(
+                    connection, () -> loop.execute(() -> session.get().acknowledgedOn(connection)));
+            acknowledgements = sequence;
+        }
+        return sequence;
+    }
+
+    void release(Arrival arrival) {
+        budget.release(arrival.message().weight());
+        if (budget.held() < 0) {
+            throw new IllegalStateException("bug: a received message had more than one outcome");
+        }
+    }
+
+    void stored(Arrival arrival) {
+        enqueued.stored(arrival.message(), Duration.ofNanos(loop.nanoTime() - arrival.sinceNanos()));
+    }
+
+    void failed(Arrival arrival, StorageException reason) {
+        if (reason.kind() == StorageException.Kind.TOO_LARGE) {
+            enqueued.warn(arrival.message().topic(), reason.getMessage());
+        } else if (reason.kind() != StorageException.Kind.CLOSED) {
+            // The broker redelivers an unacknowledged message only on a new connection.
+            String cause = "failed to store a message: " + reason.getMessage();
+            loop.execute(() -> session.get().renew(new RemoteException(Reason.OTHER, cause)));
+        }
+    }
+
+    /** Receives the messages of one session, over all its connections. */
+    private final class Listener implements MessageListener {
+
+        private final Qos2Deduplicator unreleased = new Qos2Deduplicator();
+        private final WindowSaturation saturation = new WindowSaturation();
+
+        @Override
+        public void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
+            receive(connection, publishes, unreleased);
+            int ceiling =
+                    saturation.received(publishes.size(), sequence(connection).size());
+            if (ceiling > 0) {
+                loop.execute(() -> session.get().windowSaturated(ceiling));
+            }
+        }
+
+        @Override
+        public void released(int packetId) {
+            unreleased.released(packetId);
+        }
+
+        @Override
+        public void lost(String topic) {
+            filter.overflowed(topic);
+        }
+
+        @Override
+        public void sessionCreated() {
+            unreleased.clear();
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package dev.mqttdq.ingress.session;
+
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.RemoteException;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Unsubscribes the filters of an earlier configuration. Those that the broker does not confirm stay stored, and are retried on the next
+ * connection. Belongs to the session's loop.
+ */
+final class EarlierFilters {
+
+    private static final Logger log = LoggerFactory.getLogger(EarlierFilters.class);
+    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final int MAX_GROUP_OVERLAP_POLLS = 30;
+
+    private final LocalSubscription subscription;
+    private final SessionStore store;
+    private final Intake intake;
+    private final List<String> filters;
+
+    /** @param filters as they appear in SUBSCRIBE */
+    EarlierFilters(LocalSubscription subscription, SessionStore store, Intake intake, List<String> filters) {
+        this.subscription = subscription;
+        this.store = store;
+        this.intake = intake;
+        this.filters = filters;
+    }
+
+    boolean isEmpty() {
+        return filters.isEmpty();
+    }
+
+    /** Call it only after the current filters are granted, or messages that match both would be missed. */
+    void remove(Round round) {
+        boolean remoteGroup =
+                !subscription.source().isLocal() && filters.stream().anyMatch(filter -> filter.startsWith("$share/"));
+        awaitQuiet(round, remoteGroup ? MAX_GROUP_OVERLAP_POLLS : 0);
+    }
+
+    /** Some brokers queue per share group and discard that queue with its last member, so a remote's old group is drained first. */
+    private void awaitQuiet(Round round, int pollsLeft) {
+        if (pollsLeft == 0) {
+            unsubscribe(round);
+            return;
+        }
+        long before = intake.arrivals();
+        round.schedule(
+                POLL, () -> awaitQuiet(round, intake.arrivals() == before && intake.isIdle() ? 0 : pollsLeft - 1));
+    }
+
+    private void unsubscribe(Round round) {
+        if (filters.isEmpty()) {
+            store.confirmOnly(subscription);
+            return;
+        }
+        if (!store.mayUnsubscribe()) {
+            round.schedule(POLL, () -> unsubscribe(round));
+            return;
+        }
+        round.connection().unsubscribe(filters, round.<@Nullable RemoteException>onResponse(refusal -> {
+            if (refusal == null) {
+                store.confirmOnly(subscription);
+            } else {
+                log.warn(
+                        "{}: {} refused to unsubscribe {}: {}",
+                        subscription.bridge(),
+                        subscription.source().called(),
+                        Printable.of(String.join(", ", filters)),
+                        refusal.getMessage());
+            }
+        }));
+    }
+}

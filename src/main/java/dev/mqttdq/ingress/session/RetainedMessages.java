@@ -1,0 +1,59 @@
+package dev.mqttdq.ingress.session;
+
+import dev.mqttdq.mqtt.SubscribingConnection;
+import org.jspecify.annotations.Nullable;
+
+/** How an inbound flow currently treats retained messages. The loop writes it, and the connection's thread reads it. */
+public final class RetainedMessages {
+
+    /**
+     * Identifies a period without a gap in the subscriptions.
+     *
+     * @param number 0 before the first subscription; grows with each connection, and with each filter that is granted late
+     * @param newSessions how often the broker had no session, and so may have lost its retained messages too
+     */
+    public record Epoch(long number, long newSessions) {}
+
+    private volatile RetainedReplay.Policy policy = RetainedReplay.Policy.NONE;
+    private volatile @Nullable RetainedReplay replay;
+    private volatile @Nullable SubscribingConnection skippedOn;
+    private Epoch epoch = new Epoch(0, 0);
+
+    RetainedMessages() {}
+
+    public RetainedReplay.Policy policy() {
+        return policy;
+    }
+
+    public void setPolicy(RetainedReplay.Policy policy) {
+        this.policy = policy;
+    }
+
+    /** The last requested replay; null if there was none. */
+    public @Nullable RetainedReplay replay() {
+        return replay;
+    }
+
+    void replayBegins(RetainedReplay requested) {
+        replay = requested;
+        skippedOn = null;
+    }
+
+    /** MQTT 3.1.1 has no Retain Handling, but it flags exactly the retained messages that a SUBSCRIBE replays. */
+    void skipOn(SubscribingConnection connection) {
+        skippedOn = connection;
+    }
+
+    public boolean areSkippedOn(SubscribingConnection connection) {
+        return connection == skippedOn;
+    }
+
+    /** Call it on the loop. */
+    public Epoch epoch() {
+        return epoch;
+    }
+
+    void subscriptionsChanged(boolean resumed) {
+        epoch = new Epoch(epoch.number() + 1, epoch.newSessions() + (resumed ? 0 : 1));
+    }
+}

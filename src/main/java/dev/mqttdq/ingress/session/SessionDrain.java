@@ -1,0 +1,61 @@
+package dev.mqttdq.ingress.session;
+
+import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.mqtt.RemoteException;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Empties a session before it is ended. It unsubscribes all filters, so that the other members of a share group receive the new
+ * messages, and waits until the broker's backlog is stored and acknowledged.
+ *
+ * <p>No packet marks the end of the backlog, and silence alone could be a hung broker. So UNSUBSCRIBE is repeated: the session is empty
+ * when the broker has responded at least twice, and no message arrived from before the last request until a second after its response.
+ * A new connection starts a new drain. Belongs to the session's loop.
+ */
+final class SessionDrain {
+
+    private static final Duration QUIET_PERIOD = Duration.ofSeconds(1);
+
+    private final LocalSubscription subscription;
+    private final SessionStore store;
+    private final Intake intake;
+    private final Runnable onDrained;
+
+    SessionDrain(LocalSubscription subscription, SessionStore store, Intake intake, Runnable onDrained) {
+        this.subscription = subscription;
+        this.store = store;
+        this.intake = intake;
+        this.onDrained = onDrained;
+    }
+
+    void begin(Round round) {
+        store.leaving(subscription);
+        unsubscribe(round, true);
+    }
+
+    private void unsubscribe(Round round, boolean first) {
+        long arrivalsBefore = intake.arrivals();
+        boolean idleBefore = intake.isIdle();
+        List<String> filters = Stream.concat(
+                        subscription.subscribedFilters().stream(), store.earlierFilters(subscription).stream())
+                .toList();
+        round.connection().unsubscribe(filters, round.<@Nullable RemoteException>onResponse(refusal -> {
+            if (refusal != null) {
+                String problem = subscription.source().called() + " refused to unsubscribe: " + refusal.getMessage();
+                round.retry(problem, BackOff.STEADY, () -> unsubscribe(round, true));
+                return;
+            }
+            round.schedule(QUIET_PERIOD, () -> {
+                boolean quiet = intake.arrivals() == arrivalsBefore && idleBefore && intake.isIdle();
+                if (quiet && !first) {
+                    onDrained.run();
+                } else {
+                    unsubscribe(round, false);
+                }
+            });
+        }));
+    }
+}

@@ -1,0 +1,334 @@
+package dev.mqttdq.ingress.session;
+
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.Lease;
+import dev.mqttdq.mqtt.Connack;
+import dev.mqttdq.mqtt.ConnectionLog;
+import dev.mqttdq.mqtt.MessageListener;
+import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.mqtt.RemoteException;
+import dev.mqttdq.mqtt.SessionListener;
+import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.SupervisedSession;
+import dev.mqttdq.mqtt.TakeoverDetector;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One persistent session at a source broker. It keeps the session connected, moves it through its {@link SessionPhase}s, and gives each
+ * connection to the {@link Subscriber} or the {@link SessionDrain}. A session is ended only after its backlog is stored.
+ *
+ * <p>Belongs to the loop; any thread may call {@link #state}.
+ */
+public final class SourceSession implements SessionListener<SubscribingConnection>, Round.Listener {
+
+    private static final Logger log = LoggerFactory.getLogger(SourceSession.class);
+
+    private final LocalSubscription subscription;
+    private final SessionContext context;
+    private final Intake intake;
+    private final EventLoop loop;
+    private final Membership membership;
+    private final Grants grants;
+    private final Subscriber subscriber;
+    private final SessionDrain drain;
+    private final SupervisedSession supervisor;
+    private final SessionChecks checks;
+    private final TakeoverDetector takeovers;
+    private final ResumedBacklog backlog = new ResumedBacklog();
+    private final CompletableFuture<Void> subscribed = new CompletableFuture<>();
+
+    private SessionPhase phase = SessionPhase.ACTIVE;
+    private boolean started;
+    private int disconnects;
+
+    /** Null while disconnected. */
+    private @Nullable Round round;
+
+    private volatile IngressState state = IngressState.INITIAL;
+
+    SourceSession(LocalSubscription subscription, SessionContext context, Intake intake, MessageListener messages) {
+        this.subscription = subscription;
+        this.context = context;
+        this.intake = intake;
+        loop = context.runtime().loop();
+        BrokerSettings source = subscription.source();
+        membership = new Membership(
+                subscription.clientId(),
+                source.server(),
+                context.store(),
+                subscription.wanted().filter());
+        grants = new Grants(subscription, context.store());
+        subscriber = new Subscriber(subscription, context, intake, grants);
+        drain = new SessionDrain(subscription, context.store(), intake, this::drained);
+        checks = new SessionChecks(subscription, context.monitor());
+        takeovers = new TakeoverDetector(subscription.wireClientId());
+        Network network = context.runtime().network();
+        supervisor = SupervisedSession.subscribing(
+                        new ConnectionLog(subscription.bridge(), loop::nanoTime),
+                        loop,
+                        network.nextIoThread(),
+                        () -> subscription.sessionSettings(sessionExpiry()),
+                        membership,
+                        context.budget(),
+                        source.isLocal() ? BackOff.ofLocalBroker(network.random()) : new BackOff(network.random()),
+                        this,
+                        messages)
+                .guardedBy(new ConnectGuard(context.runtime().lease(), grants));
+    }
+
+    /** Delays each CONNECT until the suspension of the grants is durable. */
+    private record ConnectGuard(Lease lease, Grants grants) implements Lease {
+
+        @Override
+        public CompletableFuture<?> confirm() {
+            return grants.suspension().thenCompose(durable -> lease.confirm());
+        }
+
+        @Override
+        public @Nullable String problem() {
+            return lease.problem();
+        }
+    }
+
+    /** Zero ends the drained session, unless other bridges still subscribe in it. */
+    private Duration sessionExpiry() {
+        BrokerSettings source = subscription.source();
+        return phase.isDrained() && !context.store().hasOtherMembers(subscription.clientId(), source.server())
+                ? Duration.ZERO
+                : source.sessionExpiry();
+    }
+
+    IngressState state() {
+        return state;
+    }
+
+    /** Completes when the broker first grants the subscription. */
+    CompletableFuture<Void> subscribed() {
+        return subscribed;
+    }
+
+    int disconnects() {
+        return disconnects;
+    }
+
+    /** Null while disconnected. */
+    public @Nullable SubscribingConnection connection() {
+        return round == null ? null : round.connection();
+    }
+
+    void start() {
+        started = true;
+        backlog.disconnected(intake.arrivals());
+        if (phase != SessionPhase.ENDED) {
+            connect();
+        }
+    }
+
+    private void connect() {
+        BrokerSettings source = subscription.source();
+        if (source.address() == null) {
+            String problem = source.key() + ".server is " + source.server() + ", and that variable is not set";
+            publishState(false, false, problem);
+            log.error("{}: {}", subscription.bridge(), problem);
+        } else {
+            grants.suspend();
+            supervisor.start();
+        }
+    }
+
+    /** Disconnects, and leaves the session at the broker. */
+    void stop() {
+        started = false;
+        abandonAttempt();
+        supervisor.stop();
+        grants.resume();
+        endRound();
+    }
+
+    /** Reconnects with rotated credentials or certificates. The broker keeps the session and its backlog. */
+    public void reconnect() {
+        abandonAttempt();
+        supervisor.reconnect();
+    }
+
+    /** The CONNECT of a pending attempt may have created an empty session, and its CONNACK will never be read. */
+    private void abandonAttempt() {
+        if (supervisor.isConnecting()) {
+            grants.clear();
+        }
+    }
+
+    @Override
+    public void renew(RemoteException reason) {
+        supervisor.renew(reason);
+    }
+
+    /** Ends a pending reconnect back-off. */
+    public void connectNow() {
+        supervisor.reconnectAfter(Duration.ZERO);
+    }
+
+    /** An acknowledged message shows that the connection works, which resets the back-off. */
+    public void acknowledgedOn(SubscribingConnection connection) {
+        if (connection == connection()) {
+            supervisor.proved();
+        }
+    }
+
+    void leave() {
+        if (phase == SessionPhase.ACTIVE) {
+            transitionTo(SessionPhase.DRAINING);
+            publishState(state.connected(), false, round == null ? state.problem() : null);
+            if (round != null) {
+                beginRound(round.connection(), round.connack());
+            }
+        }
+    }
+
+    void stay() {
+        if (phase == SessionPhase.ACTIVE) {
+            return;
+        }
+        if (phase.isDrained()) {
+            supervisor.stop();
+        }
+        transitionTo(SessionPhase.ACTIVE);
+        publishState(state.connected(), false, null);
+        if (round != null) {
+            beginRound(round.connection(), round.connack());
+        } else if (started) {
+            connect();
+        }
+    }
+
+    private void drained() {
+        stop();
+        transitionTo(SessionPhase.ENDING);
+        publishState(false, false, null);
+        start();
+    }
+
+    private void ended() {
+        supervisor.stop();
+        context.store().ended(subscription.clientId());
+        transitionTo(SessionPhase.ENDED);
+        publishState(false, false, null);
+        log.info(
+                "{}: drained and ended the session at {}",
+                subscription.bridge(),
+                subscription.source().called());
+    }
+
+    private void transitionTo(SessionPhase next) {
+        loop.assertOnLoop();
+        phase = phase.transitionTo(next);
+        membership.setLeaving(next != SessionPhase.ACTIVE);
+    }
+
+    @Override
+    public void connected(SubscribingConnection connection, Connack connack) {
+        if (phase == SessionPhase.ENDING) {
+            ended();
+            return;
+        }
+        if (connack.sessionPresent()) {
+            backlog.resumed();
+        }
+        takeovers.connected(loop.nanoTime());
+        checks.connected(connack, context.store().exists(subscription));
+        context.store()
+                .recordProtocol(subscription.clientId(), connack.features().version());
+        if (connack.sessionPresent() && !connection.isSessionInDoubt()) {
+            grants.resume();
+        } else {
+            grants.clear();
+        }
+        publishState(true, false, null);
+        beginRound(connection, connack);
+    }
+
+    @Override
+    public void disconnected(RemoteException reason) {
+        disconnects++;
+        backlog.disconnected(intake.arrivals());
+        takeovers.disconnected(reason, subscriber.disconnected(reason), loop.nanoTime());
+        grants.suspend();
+        String conflict = takeovers.conflict(loop.nanoTime());
+        checks.clientIdConflict(conflict);
+        endRound();
+        String problem = Objects.requireNonNullElse(conflict, String.valueOf(reason.getMessage()));
+        publishState(false, false, phase.isDrained() ? null : problem);
+    }
+
+    private void beginRound(SubscribingConnection connection, Connack connack) {
+        endRound();
+        Round next = new Round(subscription.bridge(), loop, connection, connack, this);
+        round = next;
+        switch (phase) {
+            case ACTIVE -> subscriber.begin(next);
+            case DRAINING -> drain.begin(next);
+            case ENDING, ENDED -> throw new IllegalStateException("bug: a drained session must make no requests");
+        }
+    }
+
+    private void endRound() {
+        if (round != null) {
+            round.cancel();
+            round = null;
+        }
+        subscriber.reset();
+    }
+
+    @Override
+    public void progressed(boolean subscribed, @Nullable String problem) {
+        publishState(true, subscribed, problem);
+    }
+
+    private void publishState(boolean connected, boolean isSubscribed, @Nullable String problem) {
+        if (isSubscribed && (round == null || phase != SessionPhase.ACTIVE)) {
+            throw new IllegalStateException("bug: a session that is disconnected or draining reports a subscription");
+        }
+        state = new IngressState(connected, isSubscribed, problem, phase.presence());
+        if (isSubscribed) {
+            subscribed.complete(null);
+        }
+    }
+
+    /** Does nothing unless the session is connected and active. */
+    public void requestRetained(RetainedReplay.Request request) {
+        if (round != null && phase == SessionPhase.ACTIVE) {
+            subscriber.requestRetained(round, request);
+        }
+    }
+
+    /** Whether the broker has yet to answer the last {@link #requestRetained}. */
+    public boolean isAwaitingReplay() {
+        RetainedReplay last = context.retained().replay();
+        return last != null && last.isUnansweredOn(connection());
+    }
+
+    /** @param ceiling the number of unacknowledged messages at which the broker appears to stop sending */
+    public void windowSaturated(int ceiling) {
+        if (!context.dropWatch().hasCounter()) {
+            checks.windowSaturated(ceiling);
+        }
+    }
+
+    /** Updates the warnings. Call it once a second. */
+    public void check() {
+        checks.clientIdConflict(takeovers.conflict(loop.nanoTime()));
+        checks.blockedBy(round == null ? List.of() : round.connection().blockedBy());
+        int limit = backlog.sample(intake.arrivals());
+        if (limit > 0 && !context.dropWatch().hasCounter()) {
+            checks.backlogReached(limit);
+        }
+    }
+}

@@ -1,0 +1,21 @@
+package dev.mqttdq.ingress.session;
+
+import dev.mqttdq.message.TopicFilter;
+
+/** Derives MQTT 5 subscription identifiers from filters. Broker sessions store them, so the formulas must not change. */
+public final class SubscriptionIdentifiers {
+
+    private static final int LARGEST = 268_435_455;
+
+    private SubscriptionIdentifiers() {}
+
+    /** Independent of the other filters, because the broker may hold messages from before they changed. */
+    public static int of(TopicFilter filter) {
+        return 1 + Math.floorMod(filter.value().hashCode(), LARGEST);
+    }
+
+    /** Marks the copies of a {@link RetainedReplay}. */
+    public static int ofReplay(TopicFilter filter) {
+        return 1 + (of(filter) + LARGEST / 2) % LARGEST;
+    }
+}
