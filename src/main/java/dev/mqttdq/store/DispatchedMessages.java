@@ -6,32 +6,33 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.Assert;
 
 /**
- * Which messages of a partition are with those who read, and which is due next. Not thread-safe.
+ * Tracks which messages of a partition are dispatched to its reader, and which is due next. Not thread-safe.
  *
- * <p>A message has a place, by which those that are due are in order: its offset, and for each step of its priority
- * 2<sup>{@value #PRIORITY_SHIFT}</sup> less. What has ended or is handed out stays where its place is noted until that is looked at.
+ * <p>Due messages are ordered by their rank: the offset, minus 2<sup>{@value #PRIORITY_SHIFT}</sup> for each level of priority. The
+ * rank of a settled or dispatched message is removed lazily, when it becomes the first of its set.
  */
 final class DispatchedMessages {
 
-    /** So many that are retried hold up what was never handed out: each is kept in memory. */
-    private static final int MOST_RETRIED = 10_000;
+    /** With this many retries waiting, no new message is dispatched, because each retry takes memory. */
+    private static final int MAX_RETRIED = 10_000;
 
     private static final int PRIORITY_SHIFT = 48;
 
     private final SettledOffsets settled;
-    /** Handed out and not ended, by offset. */
-    private final TreeMap<Long, Held> held = new TreeMap<>();
-    /** Due again, in their places. */
+    /** Dispatched and unsettled, by offset. */
+    private final TreeMap<Long, Entry> byOffset = new TreeMap<>();
+    /** Due again, at their original ranks. */
     private final OffsetSet released = new OffsetSet();
-    /** Due again, by turns with those that were never handed out; in the order in which they came. */
+    /** Due again, alternating with new messages, in the order of their release. */
     private final Set<Long> retried = new LinkedHashSet<>();
-    /** Due and never handed out, though they lie before {@link #nextOffset}: they have a priority, or were held back. */
-    private final OffsetSet passed = new OffsetSet();
+    /** Due and never dispatched, although they are before {@link #nextOffset}: they have a priority, or were delayed. */
+    private final OffsetSet skipped = new OffsetSet();
 
-    private final HeldBackMessages heldBack = new HeldBackMessages();
-    /** The offsets of all that wait before {@link #nextOffset}. */
+    private final DelayedMessages delayed = new DelayedMessages();
+    /** The offsets of all undispatched messages before {@link #nextOffset}. */
     private final OffsetSet behind = new OffsetSet();
 
     /** Not due until they are recalled. */
@@ -42,43 +43,43 @@ final class DispatchedMessages {
     private boolean retriedNext;
 
     /**
-     * What is kept in memory of a message that is handed out.
+     * The metadata of a dispatched message.
      *
-     * @param bytes what its record takes
+     * @param bytes the size of its record
      * @param superseded whether a newer message with its key was stored
      */
-    record Held(long place, int bytes, long arrivedAtMillis, boolean superseded) {}
+    record Entry(long rank, int bytes, long arrivedAtMillis, boolean superseded) {}
 
     DispatchedMessages(SettledOffsets settled) {
         this.settled = settled;
         this.nextOffset = settled.low();
     }
 
-    /** The offset of the message that has a place. */
-    static long offset(long place) {
-        return place & ((1L << PRIORITY_SHIFT) - 1);
+    /** The offset of the message with this rank. */
+    static long offset(long rank) {
+        return rank & ((1L << PRIORITY_SHIFT) - 1);
     }
 
-    /** The lowest offset that is not handed out and has not ended; it may lie behind the last message. */
+    /** The lowest offset that is neither dispatched nor settled; it may be past the last message. */
     long oldest() {
         Long waiting = first(behind);
-        return waiting == null ? neverHandedOut() : waiting;
+        return waiting == null ? neverDispatched() : waiting;
     }
 
     /**
-     * The place of the message that is to be handed out before all others; it may lie behind the last message.
+     * The rank of the message to dispatch next; it may be past the last message.
      *
-     * @param end behind the last message
+     * @param end the offset after the last message
      */
     long due(long end) {
-        Long before = first(passed);
-        long next = before == null ? neverHandedOut() : before;
+        Long before = first(skipped);
+        long next = before == null ? neverDispatched() : before;
         Long again = first(released);
         if (again != null && again < next) {
             return again;
         }
         Long retry = firstRetried();
-        boolean now = retriedNext || retried.size() >= MOST_RETRIED || offset(next) >= end;
+        boolean now = retriedNext || retried.size() >= MAX_RETRIED || offset(next) >= end;
         return now && retry != null ? retry : next;
     }
 
@@ -93,121 +94,122 @@ final class DispatchedMessages {
         return null;
     }
 
-    private long neverHandedOut() {
+    private long neverDispatched() {
         nextOffset = settled.next(nextOffset);
-        while (held.containsKey(nextOffset)) {
+        while (byOffset.containsKey(nextOffset)) {
             nextOffset = settled.next(nextOffset + 1);
         }
         return nextOffset;
     }
 
-    private @Nullable Long first(OffsetSet places) {
-        Long first = places.first();
+    private @Nullable Long first(OffsetSet ranks) {
+        Long first = ranks.first();
         while (first != null && isGone(first)) {
-            places.remove(first);
-            first = places.first();
+            ranks.remove(first);
+            first = ranks.first();
         }
         return first;
     }
 
-    private boolean isGone(long place) {
-        return held.containsKey(offset(place)) || settled.contains(offset(place));
+    private boolean isGone(long rank) {
+        return byOffset.containsKey(offset(rank)) || settled.contains(offset(rank));
     }
 
-    void give(long place, StoredRecord record) {
+    void add(long rank, StoredRecord record) {
         long offset = record.offset();
-        held.put(offset, new Held(place, record.size(), record.arrivedAtMillis(), false));
-        if (retried.remove(place)) {
+        Entry earlier = byOffset.put(offset, new Entry(rank, record.size(), record.arrivedAtMillis(), false));
+        Assert.state(earlier == null, "a message is dispatched twice");
+        if (retried.remove(rank)) {
             retriedNext = false;
-        } else if (!released.remove(place)) {
+        } else if (!released.remove(rank)) {
             retriedNext = true;
         }
-        passed.remove(place);
+        skipped.remove(rank);
         behind.remove(offset);
         nextOffset = Math.max(nextOffset, offset + 1);
     }
 
-    /** Notes a message that is due by its priority, and not when all before it are handed out. */
+    /** Makes a message due by its priority instead of its offset alone. */
     void prefer(long offset, int priority) {
-        passed.add(offset - ((long) priority << PRIORITY_SHIFT));
-        pass(offset);
+        skipped.add(offset - ((long) priority << PRIORITY_SHIFT));
+        skip(offset);
     }
 
-    /** Has a message that is due wait until a time, by the wall clock. */
-    void holdBack(long place, long untilMillis) {
-        passed.remove(place);
-        heldBack.add(place, untilMillis);
-        pass(offset(place));
+    /** Delays a due message until a wall clock time. */
+    void delay(long rank, long untilMillis) {
+        skipped.remove(rank);
+        delayed.add(rank, untilMillis);
+        skip(offset(rank));
     }
 
-    private void pass(long offset) {
+    private void skip(long offset) {
         behind.add(offset);
         nextOffset = Math.max(nextOffset, offset + 1);
     }
 
-    /** Has those be due that were held back until now. */
-    void letGo(long nowMillis) {
-        heldBack.letGo(nowMillis, passed);
+    /** Makes the messages due whose delay has ended. */
+    void endDelays(long nowMillis) {
+        delayed.drainDue(nowMillis, skipped);
     }
 
-    /** When {@link #letGo} is to be called, by the wall clock. */
-    long nextLetGoMillis() {
-        return heldBack.nextMillis();
+    /** When to call {@link #endDelays} next, by the wall clock. */
+    long nextDelayEndMillis() {
+        return delayed.nextMillis();
     }
 
-    /** What is known of a message that is handed out; null for any other. */
+    /** Null if the message is not dispatched. */
     @Nullable
-    Held get(long offset) {
-        return held.get(offset);
+    Entry get(long offset) {
+        return byOffset.get(offset);
     }
 
     int size() {
-        return held.size();
+        return byOffset.size();
     }
 
-    /** Takes back a message that has ended; null where it is not handed out. */
+    /** Removes a settled message; null if it was not dispatched. */
     @Nullable
-    Held end(long offset) {
-        return held.remove(offset);
+    Entry remove(long offset) {
+        return byOffset.remove(offset);
     }
 
-    /** Takes back the messages of {@code [from, to)}, which have ended, and tells how many they were. */
-    int end(long from, long to) {
-        Map<Long, Held> gone = held.subMap(from, to);
+    /** Removes the settled messages of {@code [from, to)}, and returns how many were dispatched. */
+    int remove(long from, long to) {
+        Map<Long, Entry> gone = byOffset.subMap(from, to);
         int count = gone.size();
         gone.clear();
         return count;
     }
 
-    /** Notes that a newer message with the same key is stored; false where this one is not handed out. */
+    /** Records that a newer message with the same key is stored; false if this one is not dispatched. */
     boolean supersede(long offset) {
-        Held message = held.get(offset);
+        Entry message = byOffset.get(offset);
         if (message != null) {
-            held.put(offset, new Held(message.place(), message.bytes(), message.arrivedAtMillis(), true));
+            byOffset.put(offset, new Entry(message.rank(), message.bytes(), message.arrivedAtMillis(), true));
         }
         return message != null;
     }
 
     List<Long> superseded() {
-        return held.entrySet().stream()
+        return byOffset.entrySet().stream()
                 .filter(entry -> entry.getValue().superseded())
                 .map(Map.Entry::getKey)
                 .toList();
     }
 
     /**
-     * Makes a message that is handed out due again.
+     * Makes a dispatched message due again.
      *
-     * @param byTurns whether by turns with those that were never handed out, and not before all that were appended later
+     * @param alternating whether it alternates with new messages, instead of preceding all later ones
      */
-    void release(long offset, boolean byTurns) {
-        Held message = held.remove(offset);
+    void release(long offset, boolean alternating) {
+        Entry message = byOffset.remove(offset);
         if (message != null) {
             behind.add(offset);
-            if (byTurns) {
-                retried.add(message.place());
+            if (alternating) {
+                retried.add(message.rank());
             } else {
-                released.add(message.place());
+                released.add(message.rank());
             }
         }
     }
@@ -238,18 +240,18 @@ final class DispatchedMessages {
         }
     }
 
-    /** Makes all that are handed out due again but some. */
+    /** Makes all dispatched messages due again, except the kept ones. */
     void rewind(Set<Long> kept) {
-        held.keySet().retainAll(kept);
+        byOffset.keySet().retainAll(kept);
         startOver();
     }
 
-    /** Forgets all that is known of those that are not handed out: they are due in the order of their offsets. */
+    /** Forgets the state of all undispatched messages, which are then due in offset order. */
     void startOver() {
         released.clear();
         retried.clear();
-        passed.clear();
-        heldBack.clear();
+        skipped.clear();
+        delayed.clear();
         behind.clear();
         deferred.clear();
         deferredCount = 0;

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What other threads ask of a partition's thread, in order. As large as those who ask let it become; they bound what they
- * have under way. Thread-safe.
+ * The requests of other threads to a partition's thread, in order. Callers bound its size, by limiting their outstanding requests.
+ * Thread-safe.
  */
 final class Inbox {
 
@@ -17,10 +17,10 @@ final class Inbox {
 
     private List<Runnable> requests = new ArrayList<>();
     private boolean closed;
-    /** Has the partition go on; null while it does not rest. */
-    private @Nullable Runnable resting;
+    /** Schedules the partition; null unless it is parked. */
+    private @Nullable Runnable unpark;
 
-    /** Adds a request; false where the inbox is closed. */
+    /** Adds a request; false if the inbox is closed. */
     synchronized boolean offer(Runnable request) {
         if (!closed) {
             requests.add(request);
@@ -35,23 +35,23 @@ final class Inbox {
         wake();
     }
 
-    /** Adds a request that need not be done before there are others, or the partition looks again by itself. */
-    synchronized void offerWithoutHaste(Runnable request) {
+    /** Adds a request that can wait for the next one or the end of {@link #take}. It wakes only a parked partition. */
+    synchronized void offerLazily(Runnable request) {
         if (!closed) {
             requests.add(request);
-            if (resting != null) {
+            if (unpark != null) {
                 wake();
             }
         }
     }
 
-    /** Takes what there is; waits for something, the closing or the end of the time, and sometimes less long. */
+    /** Removes all requests. If there are none, waits for one up to the timeout, and may return early. */
     synchronized List<Runnable> take(long nanos) {
         if (requests.isEmpty()) {
             try {
                 TimeUnit.NANOSECONDS.timedWait(this, nanos);
             } catch (InterruptedException e) {
-                // The partition's thread is nobody's to interrupt: an interrupt would close the files under it.
+                // The flag is not restored, because it would close the files at the next write.
                 LOG.debug("an interrupt of a partition's thread is ignored", e);
             }
         }
@@ -67,25 +67,25 @@ final class Inbox {
     }
 
     /**
-     * The partition lets go of its thread, where nobody has asked for anything; false where somebody has.
+     * Marks the partition as parked, unless there are requests. Returns whether it did.
      *
-     * @param goOn run once, when somebody asks
+     * @param onRequest runs once, with the next request
      */
-    synchronized boolean rest(Runnable goOn) {
+    synchronized boolean tryPark(Runnable onRequest) {
         if (!requests.isEmpty()) {
             return false;
         }
-        resting = goOn;
+        unpark = onRequest;
         return true;
     }
 
     private synchronized void wake() {
-        Runnable goOn = resting;
-        resting = null;
-        if (goOn == null) {
+        Runnable onRequest = unpark;
+        unpark = null;
+        if (onRequest == null) {
             notifyAll();
         } else {
-            goOn.run();
+            onRequest.run();
         }
     }
 }

@@ -8,16 +8,16 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drops what {@link QueueLimits} allow no longer, in bounded steps. Knows when the next message becomes too old, so that
- * nothing is read before. Not thread-safe; owned by the partition's thread.
+ * Drops the messages that exceed the {@link QueueLimits}, in bounded steps. It tracks when the next message becomes too old, so that
+ * nothing is read before then. Not thread-safe; owned by the partition's thread.
  */
 final class LimitEnforcer {
 
-    /** What waits meanwhile waits some milliseconds. */
+    /** Keeps a step to a few milliseconds, because other requests wait for it. */
     private static final int DROPS_PER_STEP = 2_000;
-    /** So much the evictionHandler may have at a time, which holds it in memory. */
+    /** The most bytes that the eviction handler holds in memory at a time. */
     private static final long BYTES_PER_STEP = 4L << 20;
-    /** A wall clock that is set forward is noticed so soon. */
+    /** A forward step of the wall clock is noticed within this time. */
     private static final long LONGEST_WAIT_MILLIS = Duration.ofMinutes(1).toMillis();
 
     private final PartitionContent content;
@@ -25,36 +25,36 @@ final class LimitEnforcer {
     private QueueLimits limits;
     private long nextTooOldAt;
     private boolean unfinished;
-    /** What the evictionHandler has and has not settled: bytes by offset. */
-    private final TreeMap<Long, Integer> inherited = new TreeMap<>();
+    /** The sizes of the messages that the eviction handler has not settled yet, by offset. */
+    private final TreeMap<Long, Integer> evicting = new TreeMap<>();
 
-    private long inheritedBytes;
+    private long evictingBytes;
 
     LimitEnforcer(PartitionContent content, InstantSource clock, QueueLimits limits) {
         this.content = content;
         this.clock = clock;
         this.limits = limits;
-        obey(limits);
+        reconfigure(limits);
     }
 
-    /** New limits, from the next step on. */
-    void obey(QueueLimits newLimits) {
+    /** The limits apply from the next step. */
+    void reconfigure(QueueLimits newLimits) {
         limits = newLimits;
-        lookAgain();
+        recheckAge();
     }
 
-    /** What is the oldest now is not known. */
-    void lookAgain() {
+    /** The oldest message may have changed, so the next step checks its age. */
+    void recheckAge() {
         nextTooOldAt = limits.retentionMillis() == Long.MAX_VALUE ? Long.MAX_VALUE : Long.MIN_VALUE;
     }
 
-    /** Whether a message is too old to be handed out or kept. */
+    /** Whether a message is too old to be dispatched or kept. */
     boolean isTooOld(long arrivedAtMillis) {
         return limits.retentionMillis() != Long.MAX_VALUE && clock.millis() >= tooOldAt(arrivedAtMillis);
     }
 
-    /** Notes that a message is due that was not before. */
-    void noteDue(long arrivedAtMillis) {
+    /** A message was appended or released. */
+    void becameDue(long arrivedAtMillis) {
         nextTooOldAt = Math.min(nextTooOldAt, tooOldAt(arrivedAtMillis));
     }
 
@@ -63,28 +63,26 @@ final class LimitEnforcer {
         return at < arrivedAtMillis ? Long.MAX_VALUE : at;
     }
 
-    /** Who gets what is to go; null for nobody. */
     @Nullable
     BiConsumer<StoredMessage, DropReason> evictionHandler() {
         return limits.evictionHandler();
     }
 
-    /** Whether something may go now: an evictionHandler may have to settle what it has first. */
-    boolean mayGo() {
-        return limits.evictionHandler() == null || inherited.size() < DROPS_PER_STEP && inheritedBytes < BYTES_PER_STEP;
+    /** False while the eviction handler must first settle the messages that it has. */
+    boolean canEvict() {
+        return limits.evictionHandler() == null || evicting.size() < DROPS_PER_STEP && evictingBytes < BYTES_PER_STEP;
     }
 
-    void inherited(StoredRecord record) {
-        inherited.put(record.offset(), record.size());
-        inheritedBytes += record.size();
+    void evicting(StoredRecord record) {
+        evicting.put(record.offset(), record.size());
+        evictingBytes += record.size();
     }
 
-    /** Notes that the messages of {@code [from, to)} have ended, whoever had them. */
-    void ended(long from, long to) {
-        if (!inherited.isEmpty()) {
-            Map<Long, Integer> settled = inherited.subMap(from, to);
-            inheritedBytes -=
-                    settled.values().stream().mapToLong(bytes -> bytes).sum();
+    /** The messages of {@code [from, to)} are settled, by the eviction handler or otherwise. */
+    void settled(long from, long to) {
+        if (!evicting.isEmpty()) {
+            Map<Long, Integer> settled = evicting.subMap(from, to);
+            evictingBytes -= settled.values().stream().mapToLong(bytes -> bytes).sum();
             settled.clear();
         }
     }
@@ -96,26 +94,26 @@ final class LimitEnforcer {
             StoredRecord oldest = content.oldest();
             nextTooOldAt = oldest == null ? Long.MAX_VALUE : tooOldAt(oldest.arrivedAtMillis());
         }
-        if (isTooMuch()) {
-            left -= content.dropOldest(DropReason.LIMIT, left, oldest -> isTooMuch());
+        if (isOverLimit()) {
+            left -= content.dropOldest(DropReason.LIMIT, left, oldest -> isOverLimit());
         }
         unfinished = left == 0;
     }
 
-    private boolean isTooMuch() {
-        return content.left().messages() - inherited.size() > limits.maxMessages()
-                || content.left().bytes() - inheritedBytes > limits.maxMessageBytes();
+    private boolean isOverLimit() {
+        return content.totals().messages() - evicting.size() > limits.maxMessages()
+                || content.totals().bytes() - evictingBytes > limits.maxMessageBytes();
     }
 
-    /** How long until the next step, in nanoseconds; {@link Long#MAX_VALUE} for not before anything changes. */
+    /** How long until the next step, in nanoseconds; {@link Long#MAX_VALUE} if none is needed until something changes. */
     long waitNanos() {
-        if (!mayGo()) {
+        if (!canEvict()) {
             return Long.MAX_VALUE;
         }
         return unfinished ? 0 : nanosUntil(nextTooOldAt, clock);
     }
 
-    /** How long to wait for a time of the wall clock, which may be set meanwhile; {@link Long#MAX_VALUE} stands for never. */
+    /** The wait for a wall clock time, capped because the clock may be stepped meanwhile; {@link Long#MAX_VALUE} stands for never. */
     static long nanosUntil(long millis, InstantSource clock) {
         if (millis == Long.MAX_VALUE) {
             return Long.MAX_VALUE;

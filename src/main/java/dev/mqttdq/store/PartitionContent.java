@@ -1,7 +1,6 @@
 package dev.mqttdq.store;
 
 import dev.mqttdq.message.BridgeMessage;
-import dev.mqttdq.store.PartitionQueues.Context;
 import dev.mqttdq.store.PartitionSettings.Use;
 import dev.mqttdq.store.StorageException.Kind;
 import java.time.InstantSource;
@@ -16,60 +15,61 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.Assert;
 
 /**
- * The messages of an open partition: which have ended, which are handed out, which is next, and what replaces what.
+ * The messages of an open partition: which are settled, dispatched or due next, and which replace others.
  * Not thread-safe; owned by the partition's thread.
  */
 final class PartitionContent {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionContent.class);
-    /** So many that are held back are passed over at a time; who stores messages waits meanwhile. */
-    private static final int MOST_PASSED = 10_000;
+    /** The max delayed messages that one dispatch skips, because appends wait meanwhile. */
+    private static final int MAX_SKIPPED = 10_000;
 
     private final PartitionId id;
 
     private final SettledOffsets settled;
     private final PartitionLog log;
     private final PendingSettlements unrecorded = new PendingSettlements();
-    private final DispatchedMessages handOut;
+    private final DispatchedMessages dispatched;
     private final LimitEnforcer limits;
     private final InstantSource clock;
     private final StallWatch stalls;
     private PartitionSettings settings;
     /** Whether the keys and priorities of all messages are known, as far as they matter. */
     private boolean indexed;
-    /** Null where there are no keys, or none are known yet. */
+    /** Null if the partition has no keys, or is not indexed yet. */
     private @Nullable KeyIndex keys;
 
     private @Nullable Tagger tagger;
-    /** Whether more can be handed out without anything having changed. */
-    private boolean passing;
+    /** Whether the last dispatch stopped at {@link #MAX_SKIPPED}, so that more messages may be due already. */
+    private boolean skipping;
 
     private long oldestOffset;
     private long oldestArrivalMillis;
 
-    PartitionContent(Context context, PartitionSettings settings, PartitionLog log) {
+    PartitionContent(PartitionContext context, PartitionSettings settings, PartitionLog log) {
         this.id = context.id();
         this.log = log;
         this.settled = log.settled();
-        this.handOut = new DispatchedMessages(settled);
+        this.dispatched = new DispatchedMessages(settled);
         this.settings = settings;
         this.clock = context.clock();
         this.stalls = context.stalls();
         this.limits = new LimitEnforcer(this, clock, settings.limits());
     }
 
-    /** Other limits, at once; another use and other priorities with the next {@link #index}. */
+    /** Limits apply at once; the use and the priorities with the next {@link #index}. */
     void reconfigure(PartitionSettings next) {
-        limits.obey(next.limits());
+        limits.reconfigure(next.limits());
         indexed &= next.use() == settings.use() && Objects.equals(next.priority(), settings.priority());
         settings = next;
     }
 
     /**
-     * Reads all messages that have not ended, where there are keys or priorities to know that are not known yet; of equal keys, all
-     * but the last end.
+     * Reads the keys and priorities of all unsettled messages, if they are needed and not known. Of several messages with the same key,
+     * all but the last are dropped.
      */
     void index() {
         if (indexed) {
@@ -77,7 +77,7 @@ final class PartitionContent {
         }
         boolean keyed = settings.use() == Use.LAST_VALUE_QUEUE || settings.use() == Use.LATEST_OF_BRIDGE;
         keys = keyed ? new KeyIndex() : null;
-        handOut.startOver();
+        dispatched.startOver();
         tagger = keyed || settings.priority() != null ? new Tagger(settings, keys) : null;
         log.readTags(tagger, tag -> {
             stalls.progress();
@@ -127,16 +127,16 @@ final class PartitionContent {
     private void index(MessageTag tag) {
         KeyIndex.Newest added = new KeyIndex.Newest(tag.offset(), tag.bytes(), tag.resentArrival());
         KeyIndex.Newest outdated = keys == null || tag.key() == null ? null : keys.put(tag.key(), added, settled);
-        if (outdated != null && !handOut.supersede(outdated.offset()) && !settled.contains(outdated.offset())) {
-            end(outdated.offset(), outdated.bytes());
+        if (outdated != null && !dispatched.supersede(outdated.offset()) && !settled.contains(outdated.offset())) {
+            markSettled(outdated.offset(), outdated.bytes());
             unrecorded.add(Settlement.dropped(DropReason.REPLACED), 0, 1);
         }
-        if (settings.priority() != null && handOut.get(tag.offset()) == null) {
-            handOut.prefer(tag.offset(), tag.priority());
+        if (settings.priority() != null && dispatched.get(tag.offset()) == null) {
+            dispatched.prefer(tag.offset(), tag.priority());
         }
     }
 
-    /** Shows the records of {@code [from, to)} that have not ended, in order. */
+    /** Reads the unsettled records of {@code [from, to)}, in order. */
     void read(long from, long to, Consumer<StoredRecord> reader) {
         for (long offset = settled.next(from); offset < to; offset = settled.next(offset)) {
             StoredRecord record = record(offset);
@@ -147,23 +147,23 @@ final class PartitionContent {
         }
     }
 
-    /** Takes over messages that are stored now; they replace earlier ones. */
+    /** Indexes newly stored messages, which may replace earlier ones. */
     void stored(List<Append> messages, long firstOffset, int[] sizes) {
         for (int i = 0; i < sizes.length; i++) {
             Append stored = messages.get(i);
-            limits.noteDue(stored.message().arrivedAtMillis());
+            limits.becameDue(stored.message().arrivedAtMillis());
             if (indexed && tagger != null) {
                 index(tagger.tag(stored.message(), stored.key(), firstOffset + i, sizes[i]));
             }
         }
     }
 
-    Totals left() {
+    Totals totals() {
         return log.totals();
     }
 
     int dispatched() {
-        return handOut.size();
+        return dispatched.size();
     }
 
     PendingSettlements unrecorded() {
@@ -174,12 +174,12 @@ final class PartitionContent {
         return limits;
     }
 
-    /** The first record that is not handed out and has not ended; null where there is none. */
+    /** The first record that is neither dispatched nor settled; null if there is none. */
     @Nullable
     StoredRecord oldest() {
         StoredRecord record = null;
         while (record == null) {
-            long offset = handOut.oldest();
+            long offset = dispatched.oldest();
             if (offset >= log.endOffset()) {
                 return null;
             }
@@ -189,22 +189,22 @@ final class PartitionContent {
     }
 
     /**
-     * Adds the next messages to a batch, up to both limits but at least one if there is one; they are handed out then, also
-     * those that are in the batch when this throws.
+     * Adds the next messages to a batch, up to both limits but at least one if any is due. The messages in the batch are dispatched
+     * even if this throws.
      */
-    void handOut(int maxMessages, long maxBytes, Predicate<StoredMessage> outdated, List<StoredMessage> batch) {
+    void dispatch(int maxMessages, long maxBytes, Predicate<StoredMessage> outdated, List<StoredMessage> batch) {
         index();
         long now = clock.millis();
-        handOut.letGo(now);
-        passing = false;
+        dispatched.endDelays(now);
+        skipping = false;
         long bytes = 0;
-        int passed = 0;
-        while (batch.size() < maxMessages && !passing) {
-            long place = handOut.due(log.endOffset());
-            if (DispatchedMessages.offset(place) >= log.endOffset()) {
+        int skipped = 0;
+        while (batch.size() < maxMessages && !skipping) {
+            long rank = dispatched.due(log.endOffset());
+            if (DispatchedMessages.offset(rank) >= log.endOffset()) {
                 return;
             }
-            StoredRecord due = record(DispatchedMessages.offset(place));
+            StoredRecord due = record(DispatchedMessages.offset(rank));
             if (due == null) {
                 continue;
             }
@@ -212,9 +212,9 @@ final class PartitionContent {
                 return;
             }
             if (limits.isTooOld(due.arrivedAtMillis())) {
-                // This one need not be among the oldest, of which some are dropped before the next hand-out.
-                giveUp(due, DropReason.TOO_OLD);
-                limits.noteDue(due.arrivedAtMillis());
+                // It need not be among the oldest, some of which are dropped before the next dispatch.
+                evict(due, DropReason.TOO_OLD);
+                limits.becameDue(due.arrivedAtMillis());
                 return;
             }
             StoredMessage message = decode(due);
@@ -228,60 +228,60 @@ final class PartitionContent {
             long heldUntil = settings.use().isQueue() ? message.message().heldUntilMillis() : now;
             // After a clock was set back, a message may seem to come from the future.
             if (heldUntil <= Math.max(now, due.arrivedAtMillis())) {
-                handOut.give(place, due);
+                dispatched.add(rank, due);
                 batch.add(message);
                 bytes += due.size();
             } else {
-                handOut.holdBack(place, heldUntil);
-                passed++;
-                passing = passed == MOST_PASSED;
+                dispatched.delay(rank, heldUntil);
+                skipped++;
+                skipping = skipped == MAX_SKIPPED;
             }
         }
     }
 
-    /** How long until a message is due without anything having changed, in nanoseconds. */
+    /** Nanoseconds until a message becomes due without any request. */
     long nextDueNanos() {
-        return passing ? 0 : LimitEnforcer.nanosUntil(handOut.nextLetGoMillis(), clock);
+        return skipping ? 0 : LimitEnforcer.nanosUntil(dispatched.nextDelayEndMillis(), clock);
     }
 
-    /** Ends what limits do not allow any more, or has the evictionHandler do so; does nothing where that has enough. */
-    private void giveUp(StoredRecord record, DropReason reason) {
+    /** Drops a message that exceeds a limit, or passes it to the eviction handler. Does nothing while that handler is saturated. */
+    private void evict(StoredRecord record, DropReason reason) {
         BiConsumer<StoredMessage, DropReason> evictionHandler = limits.evictionHandler();
         if (evictionHandler == null) {
             drop(record, reason);
             return;
         }
-        StoredMessage message = limits.mayGo() ? decode(record) : null;
+        StoredMessage message = limits.canEvict() ? decode(record) : null;
         if (message != null) {
-            handOut.give(record.offset(), record);
-            limits.inherited(record);
+            dispatched.add(record.offset(), record);
+            limits.evicting(record);
             evictionHandler.accept(message, reason);
         }
     }
 
     private void drop(StoredRecord record, DropReason reason) {
-        end(record.offset(), record.size());
+        markSettled(record.offset(), record.size());
         unrecorded.add(Settlement.dropped(reason), 0, 1);
     }
 
     /**
-     * Drops the oldest messages that are not handed out, one by one.
+     * Drops the oldest messages that are not dispatched, one by one.
      *
-     * @param excess whether one is to go
-     * @return how many
+     * @param excess whether the oldest must be dropped
+     * @return their number
      */
-    int dropOldest(DropReason reason, int most, Predicate<StoredRecord> excess) {
+    int dropOldest(DropReason reason, int max, Predicate<StoredRecord> excess) {
         int dropped = 0;
         for (StoredRecord oldest = oldest();
-                dropped < most && oldest != null && limits.mayGo() && excess.test(oldest);
+                dropped < max && oldest != null && limits.canEvict() && excess.test(oldest);
                 oldest = oldest()) {
-            giveUp(oldest, reason);
+            evict(oldest, reason);
             dropped++;
         }
         return dropped;
     }
 
-    /** Reads messages that have not ended, up to both limits but at least one if there is one. */
+    /** Reads unsettled messages, up to both limits but at least one if there is one. */
     List<StoredMessage> browse(long from, int maxMessages, long maxBytes) {
         List<StoredMessage> found = new ArrayList<>();
         long bytes = 0;
@@ -299,12 +299,12 @@ final class PartitionContent {
         return found;
     }
 
-    /** Ends messages that are not handed out and have not ended, and tells how many those were. */
+    /** Drops those of the messages that are neither dispatched nor settled, and returns their number. */
     int delete(List<Long> offsets) {
         int deleted = 0;
         for (long offset : offsets) {
-            boolean waits = offset < log.endOffset() && !settled.contains(offset) && handOut.get(offset) == null;
-            StoredRecord record = waits ? record(offset) : null;
+            boolean queued = offset < log.endOffset() && !settled.contains(offset) && dispatched.get(offset) == null;
+            StoredRecord record = queued ? record(offset) : null;
             if (record != null) {
                 drop(record, DropReason.DELETED);
                 deleted++;
@@ -313,29 +313,29 @@ final class PartitionContent {
         return deleted;
     }
 
-    /** Reads a message that is handed out and has not ended; null for any other. */
+    /** Reads a dispatched, unsettled message; null for any other. */
     @Nullable
     StoredMessage fetch(long offset) {
         StoredRecord record = null;
-        // Again after a repair, which may have saved this one; what it has not is no longer handed out.
-        while (record == null && handOut.get(offset) != null) {
+        // A repair may have recovered the message. If not, it is no longer dispatched.
+        while (record == null && dispatched.get(offset) != null) {
             record = record(offset);
         }
         return record == null ? null : decode(record);
     }
 
-    /** Ends a message that is handed out; does nothing for any other. */
+    /** Settles a dispatched message; does nothing for any other. */
     void settle(long offset, Settlement settlement) {
-        DispatchedMessages.Held message = handOut.end(offset);
+        DispatchedMessages.Entry message = dispatched.remove(offset);
         if (message != null) {
-            end(offset, message.bytes());
+            markSettled(offset, message.bytes());
             unrecorded.add(settlement, 1, 0);
         }
     }
 
-    /** Makes a message that is handed out due again, or ends it where it is outdated; does nothing for any other. */
-    void release(long offset, boolean byTurns) {
-        DispatchedMessages.Held message = handOut.get(offset);
+    /** Makes a dispatched message due again, or drops it if it is outdated; does nothing for any other. */
+    void release(long offset, boolean alternating) {
+        DispatchedMessages.Entry message = dispatched.get(offset);
         if (message == null) {
             return;
         }
@@ -343,39 +343,39 @@ final class PartitionContent {
         if (tooOld || message.superseded()) {
             settle(offset, Settlement.dropped(tooOld ? DropReason.TOO_OLD : DropReason.REPLACED));
         } else {
-            handOut.release(offset, byTurns);
-            limits.noteDue(message.arrivedAtMillis());
+            dispatched.release(offset, alternating);
+            limits.becameDue(message.arrivedAtMillis());
         }
     }
 
     void defer(long offset) {
         release(offset, false);
-        handOut.defer(offset);
+        dispatched.defer(offset);
     }
 
     void recall(long from) {
-        handOut.recall(from);
+        dispatched.recall(from);
     }
 
     long deferred() {
-        return handOut.deferred();
+        return dispatched.deferred();
     }
 
-    /** Makes all that is handed out due again, but for some and for what is outdated. */
+    /** Makes all dispatched messages due again, except the kept ones. Drops those that are superseded. */
     void rewind(Set<Long> kept) {
-        handOut.superseded().forEach(offset -> settle(offset, Settlement.dropped(DropReason.REPLACED)));
-        handOut.rewind(kept);
+        dispatched.superseded().forEach(offset -> settle(offset, Settlement.dropped(DropReason.REPLACED)));
+        dispatched.rewind(kept);
         indexed &= settings.priority() == null;
-        limits.lookAgain();
+        limits.recheckAge();
     }
 
-    /** Finds out since when the oldest message waits. */
-    void lookAtOldest() {
+    /** Reads the arrival time of the oldest unsettled message. */
+    void updateOldestArrival() {
         long oldest = settled.low();
         if (oldest >= log.endOffset()) {
             oldestArrivalMillis = 0;
         } else if (oldest != oldestOffset || oldestArrivalMillis == 0) {
-            DispatchedMessages.Held known = handOut.get(oldest);
+            DispatchedMessages.Entry known = dispatched.get(oldest);
             StoredRecord record = known == null ? record(oldest) : null;
             if (known != null) {
                 oldestArrivalMillis = known.arrivedAtMillis();
@@ -386,7 +386,7 @@ final class PartitionContent {
         }
     }
 
-    /** Since when the oldest message waited when that was last looked at; 0 where there was none. */
+    /** As of the last {@link #updateOldestArrival}; 0 if there was no message. */
     long oldestArrivalMillis() {
         return oldestArrivalMillis;
     }
@@ -416,20 +416,21 @@ final class PartitionContent {
 
     private void lose(long from, long to) {
         long lost = log.lose(from, to);
-        int gone = handOut.end(from, to);
-        handOut.forgetDeferred(from, to);
-        limits.ended(from, to);
+        int gone = dispatched.remove(from, to);
+        dispatched.forgetDeferred(from, to);
+        limits.settled(from, to);
 
         unrecorded.add(Settlement.dropped(DropReason.CORRUPT), gone, lost - gone);
     }
 
-    private void end(long offset, int bytes) {
-
-        limits.ended(offset, offset + 1);
-        handOut.forgetDeferred(offset, offset + 1);
+    private void markSettled(long offset, int bytes) {
+        Assert.state(offset < log.endOffset(), "a message is settled that was not appended");
+        Assert.state(offset >= settled.low(), "a message is settled twice");
+        limits.settled(offset, offset + 1);
+        dispatched.forgetDeferred(offset, offset + 1);
         log.settle(offset, bytes);
         if (keys != null) {
-            keys.forget(settled, left().messages());
+            keys.forget(settled, totals().messages());
         }
     }
 }

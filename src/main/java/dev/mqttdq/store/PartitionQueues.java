@@ -25,19 +25,6 @@ public final class PartitionQueues {
 
     private final HeapPermits heap;
 
-    /** What belongs to a partition as long as it lives. */
-    record Context(
-            PartitionId id,
-            LogStore logs,
-            LogId log,
-            QueueCounters counters,
-            InstantSource clock,
-            LongSupplier nanoTime,
-            String volume,
-            StoreExecutor threads,
-            HeapPermits heap,
-            StallWatch stalls) {}
-
     /** @param clock the time base of message ages */
     public PartitionQueues(LogStore logs, InstantSource clock, LongSupplier nanoTime) {
         this(logs, clock, nanoTime, StoreThreads::new, StoreThreads.pool(2));
@@ -59,9 +46,9 @@ public final class PartitionQueues {
     }
 
     /**
-     * Waits for what {@link #begin} has begun.
+     * Waits for the result of {@link #begin}.
      *
-     * @throws StorageException where it failed
+     * @throws StorageException if it failed
      */
     public static <T> T await(CompletableFuture<T> begun) {
         try {
@@ -72,13 +59,12 @@ public final class PartitionQueues {
     }
 
     /**
-     * Begins to open the partition on a log, which is created if it is missing. It is open when
-     * the first attempt is over, after a time that grows with the number of segment files, and for a last-value queue with
-     * their bytes. That is told on the partition's thread, and fails with a {@link StorageException} of kind LOCKED where
-     * another process or queue has the directory.
+     * Opens a partition asynchronously, and creates its log if that is missing. The result completes on the partition's thread after the
+     * first attempt, which takes longer with more segment files and, for a last-value queue, more bytes. It fails with a {@link
+     * StorageException} of kind LOCKED if another process or queue uses the directory.
      *
-     * <p>Damaged files, files of a later version and a failing disk do not make this fail: the snapshot of the queue tells of
-     * them, and the queue keeps trying.
+     * <p>Corrupt files, files of a newer version and a failing disk do not fail it: the queue's snapshot reports them, and the queue
+     * retries.
      *
      * @param countFound whether messages found on disk count as enqueued: true when the process starts, false when these
      *     counters know them already
@@ -88,13 +74,13 @@ public final class PartitionQueues {
         return CompletableFuture.supplyAsync(() -> logs.volume(log), volumeLookups)
                 .thenCompose(volume -> {
                     StoreExecutor threads = threadsByVolume.computeIfAbsent(volume, any -> executors.get());
-                    Context context = new Context(
+                    PartitionContext context = new PartitionContext(
                             id, logs, log, counters, clock, nanoTime, volume, threads, heap, new StallWatch(nanoTime));
                     return new LogPartitionQueue(context, settings, countFound).start();
                 });
     }
 
-    /** The largest message that partitions take, with its topic and properties, in bytes. */
+    /** The maximum size of a message, with its topic and properties, in bytes. */
     public static long largestRecordBytes() {
         return MemoryBudget.OF_PROCESS.recordBytes();
     }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.Assert;
 
 /** Writes an open partition to its log, and updates content and counters once a write is durable. Owned by the partition's thread. */
 final class PartitionStore {
@@ -21,8 +22,7 @@ final class PartitionStore {
     private final PendingSettlements unrecorded;
     private PartitionSettings settings;
 
-    private PartitionStore(
-            PartitionQueues.Context context, PartitionLog log, PartitionSettings settings, boolean countFound) {
+    private PartitionStore(PartitionContext context, PartitionLog log, PartitionSettings settings, boolean countFound) {
         this.log = log;
         this.settings = settings;
         counters = context.counters();
@@ -38,7 +38,7 @@ final class PartitionStore {
 
     /** @param countFound whether the stored messages count as enqueued */
     static PartitionStore open(
-            PartitionQueues.Context context, PartitionLog log, PartitionSettings settings, boolean countFound) {
+            PartitionContext context, PartitionLog log, PartitionSettings settings, boolean countFound) {
         try {
             return new PartitionStore(context, log, settings, countFound);
         } catch (RuntimeException | OutOfMemoryError e) {
@@ -68,6 +68,8 @@ final class PartitionStore {
     CompletableFuture<Void> append(List<Append> batch) {
         long first = log.endOffset();
         return log.append(batch).thenAccept(sizes -> {
+            Assert.state(sizes.length == batch.size(), "a batch is stored in part");
+            Assert.state(log.endOffset() >= first + sizes.length, "the offsets of a partition do not grow");
             counters.enqueued(batch.size());
             content.stored(batch, first, sizes);
         });

@@ -6,14 +6,14 @@ import java.util.Map;
 /** Counts the settlements that no checkpoint has made durable yet. Not thread-safe. */
 final class PendingSettlements {
 
-    private final Map<Settlement, Long> ended = new HashMap<>();
+    private final Map<Settlement, Long> counts = new HashMap<>();
     private long buffered;
     private long dispatched;
 
-    /** Adds messages, of which so many had been handed out. */
-    void add(Settlement settlement, long countHandedOut, long countBuffered) {
-        ended.merge(settlement, countHandedOut + countBuffered, Long::sum);
-        dispatched += countHandedOut;
+    /** Adds settled messages, by whether they had been dispatched. */
+    void add(Settlement settlement, long countDispatched, long countBuffered) {
+        counts.merge(settlement, countDispatched + countBuffered, Long::sum);
+        dispatched += countDispatched;
         buffered += countBuffered;
     }
 
@@ -31,7 +31,7 @@ final class PendingSettlements {
 
     PendingSettlements copy() {
         PendingSettlements copy = new PendingSettlements();
-        copy.ended.putAll(ended);
+        copy.counts.putAll(counts);
         copy.buffered = buffered;
         copy.dispatched = dispatched;
         return copy;
@@ -39,10 +39,10 @@ final class PendingSettlements {
 
     /** Counts and removes the settlements that a checkpoint made durable. */
     void recorded(PendingSettlements covered, QueueCounters counters) {
-        covered.ended.forEach((settlement, count) -> {
+        covered.counts.forEach((settlement, count) -> {
             counters.settled(settlement, count);
-            ended.merge(settlement, -count, Long::sum);
-            ended.remove(settlement, 0L);
+            counts.merge(settlement, -count, Long::sum);
+            counts.remove(settlement, 0L);
         });
         buffered -= covered.buffered;
         dispatched -= covered.dispatched;

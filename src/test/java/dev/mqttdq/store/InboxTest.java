@@ -10,11 +10,11 @@ class InboxTest {
 
     /** Else the partition would sleep until somebody asks for something, though it has to try again by itself. */
     @Test
-    void letsNobodyRestWhoseAlarmHasGoneOffBefore() {
+    void doesNotParkAfterItsTimerHasExpired() {
         inbox.offer(() -> {});
-        assertThat(inbox.rest(() -> {})).isFalse();
+        assertThat(inbox.tryPark(() -> {})).isFalse();
 
         inbox.take(0);
-        assertThat(inbox.rest(() -> {})).isTrue();
+        assertThat(inbox.tryPark(() -> {})).isTrue();
     }
 }

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps something that has failed from being tried again before its back-off is over. Not thread-safe. */
-final class Retries {
+/** One kind of a partition's work, which is retried with back-off after a failure. Owned by the partition's thread. */
+final class RetriedStep {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Retries.class);
+    private static final Logger LOG = LoggerFactory.getLogger(RetriedStep.class);
 
     private final PartitionId id;
     private final LongSupplier nanoTime;
@@ -23,9 +23,9 @@ final class Retries {
     private long retryAt;
     private boolean inFlight;
 
-    Retries(PartitionId id, LongSupplier nanoTime) {
-        this.id = id;
-        this.nanoTime = nanoTime;
+    RetriedStep(PartitionContext context) {
+        id = context.id();
+        nanoTime = context.nanoTime();
     }
 
     /** Runs an action unless it is backing off. */
@@ -91,7 +91,7 @@ final class Retries {
         retryAt = nanoTime.getAsLong() + backOff.next().toNanos();
     }
 
-    /** What failed last and has not succeeded since. */
+    /** The latest failure; null if the step has succeeded since. */
     @Nullable
     StorageException failure() {
         return failure;
@@ -100,7 +100,7 @@ final class Retries {
     /**
      * How long to wait before the next attempt, in nanoseconds.
      *
-     * @param due how long where nothing has failed
+     * @param due the result if the step has not failed
      */
     long waitNanos(long due) {
         if (inFlight) {

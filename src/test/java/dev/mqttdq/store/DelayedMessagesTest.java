@@ -6,17 +6,17 @@ import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-class HeldBackMessagesTest {
+class DelayedMessagesTest {
 
-    private static final int MANY = 3 * HeldBackMessages.MOST;
+    private static final int MANY = 3 * DelayedMessages.MAX_TIMED;
 
     /** As a queue does: what is let go too early is held back again. */
     @Test
     void letsGoOfEachInItsTimeHoweverManyThereAre() {
         long[] times = new Random(1).longs(MANY, 0, 1_000).toArray();
-        HeldBackMessages heldBack = new HeldBackMessages();
-        for (int place = 0; place < MANY; place++) {
-            heldBack.add(place, times[place]);
+        DelayedMessages heldBack = new DelayedMessages();
+        for (int rank = 0; rank < MANY; rank++) {
+            heldBack.add(rank, times[rank]);
         }
         long last = 0;
         int gone = 0;
@@ -24,14 +24,14 @@ class HeldBackMessagesTest {
         for (long now = heldBack.nextMillis(); now < Long.MAX_VALUE; now = heldBack.nextMillis()) {
             assertThat(now).isGreaterThanOrEqualTo(last);
             OffsetSet due = new OffsetSet();
-            heldBack.letGo(now, due);
-            for (Long place = due.first(); place != null; place = due.first()) {
-                due.remove(place);
+            heldBack.drainDue(now, due);
+            for (Long rank = due.first(); rank != null; rank = due.first()) {
+                due.remove(rank);
                 looked++;
-                if (times[place.intValue()] > now) {
-                    heldBack.add(place, times[place.intValue()]);
+                if (times[rank.intValue()] > now) {
+                    heldBack.add(rank, times[rank.intValue()]);
                 } else {
-                    assertThat(times[place.intValue()]).isEqualTo(now);
+                    assertThat(times[rank.intValue()]).isEqualTo(now);
                     gone++;
                 }
             }
