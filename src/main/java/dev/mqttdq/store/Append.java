@@ -4,9 +4,9 @@ import dev.mqttdq.message.BridgeMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message that is to be appended, as {@link PartitionQueue#append(BridgeMessage, String, AppendListener)} takes it.
+ * The arguments of {@link PartitionQueue#append(BridgeMessage, String, AppendListener)}.
  *
- * @param bound the most bytes that its record can take
+ * @param bound the maximum size of its record
  */
 public record Append(BridgeMessage message, @Nullable String key, AppendListener listener, long bound) {
 

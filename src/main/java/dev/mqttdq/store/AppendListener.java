@@ -2,7 +2,7 @@ package dev.mqttdq.store;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Told once what became of an appended message, on the partition's thread: it must not block. */
+/** Receives the result of an append once, on the partition's thread. It must not block. */
 public interface AppendListener {
 
     /** Completes a future when the message is on disk, or with the reason why it is not. */
@@ -21,9 +21,9 @@ public interface AppendListener {
         };
     }
 
-    /** The message is on disk (with {@code queue.sync = always}: forced to the device). */
+    /** The message is on disk (with {@code queue.sync = always}: fsynced). */
     void stored();
 
-    /** It is not on disk, and nothing of it will be. */
+    /** The message is not stored and will not be. */
     void failed(StorageException reason);
 }

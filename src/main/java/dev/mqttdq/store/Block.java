@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records that lie one after the other in a segment; the unit of reading. Immutable.
+ * Consecutive records of a segment; the unit of reading. Immutable.
  *
  * <pre>
  * offset  bytes
@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  *
  * All numbers are big-endian. The magic and the checksums let a block be found again in a file whose index is lost.
  *
- * @param records not copied; only the first {@code length} bytes are of this block and must not change
- * @param starts where each record begins, up to the first whose length makes no sense
+ * @param records not copied; only the first {@code length} bytes belong to this block and must not change
+ * @param starts where each record begins, up to the first with an invalid length
  */
 public record Block(
         long firstOffset,
@@ -69,7 +69,7 @@ public record Block(
         return found;
     }
 
-    /** The mark behind the last record of a commit. */
+    /** The mark after the last record of a commit. */
     public Block endMark() {
         return new Block(endOffset(), endPosition(), writtenAtMillis, 0, new byte[0], 0);
     }
@@ -93,7 +93,7 @@ public record Block(
     /**
      * The position of a record.
      *
-     * @throws StorageException of kind CORRUPT where the lengths before it make no sense
+     * @throws StorageException of kind CORRUPT if an earlier record has an invalid length
      */
     public long position(long offset) {
         return startPosition + start(offset);
@@ -110,7 +110,7 @@ public record Block(
     /**
      * One record of this block.
      *
-     * @throws StorageException of kind CORRUPT where its checksum is wrong, of kind NEWER where a version to come has written it
+     * @throws StorageException of kind CORRUPT if its checksum is wrong, of kind NEWER if a newer version wrote it
      */
     public StoredRecord record(long offset) {
         int start = start(offset);
@@ -123,15 +123,15 @@ public record Block(
             throw corrupt("record " + offset + " has checksum " + Integer.toHexString(actual) + " instead of "
                     + Integer.toHexString(expected));
         }
-        // Bytes whose checksum holds are not damaged, so an unknown layout is a later one.
+        // The checksum is correct, so an unknown layout is a newer one and not corruption.
         RecordCodec.requireKnown(records[body]);
         return new StoredRecord(offset, records, body, bodyLength);
     }
 
     /**
-     * Adds the records of {@code [from, to)} that are intact and not there yet.
+     * Adds the intact records of {@code [from, to)} that the map lacks.
      *
-     * @return why one was left out that a version to come has written; null where there is none
+     * @return the error for a record that was skipped because a newer version wrote it; null if there is none
      */
     @Nullable
     public StorageException collectIntact(long from, long to, Map<Long, StoredRecord> found) {
@@ -148,7 +148,7 @@ public record Block(
         return newer;
     }
 
-    /** The records of this block behind those of a shorter one that begins with the same record. */
+    /** The records of this block that follow those of a shorter one with the same first record. */
     public Block behind(Block shorter) {
         return new Block(
                 shorter.endOffset(),
@@ -159,12 +159,12 @@ public record Block(
                 length - shorter.length);
     }
 
-    /** The same with these records, of which the last may be cut off. */
+    /** A copy with these records, the last of which may be truncated. */
     public Block with(byte[] newRecords) {
         return new Block(firstOffset, startPosition, writtenAtMillis, count, newRecords, length);
     }
 
-    /** The first bytes of the block as it stands in a file. */
+    /** The encoded header. */
     public byte[] header() {
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
         header.putLong(MAGIC)
@@ -178,9 +178,9 @@ public record Block(
     }
 
     /**
-     * Reads one block, its records included; whether their checksums hold is seen when they are asked for.
+     * Reads one block with its records. Their checksums are verified on access.
      *
-     * @throws StorageException of kind CORRUPT where this is no block
+     * @throws StorageException of kind CORRUPT if this is not a block
      */
     public static Block read(ByteBuffer source) {
         Block header = readHeader(source);
@@ -198,9 +198,9 @@ public record Block(
     }
 
     /**
-     * Reads the header alone: the records of the result are missing. Null where this is no header of a block.
+     * Reads only the header, so the result has no records. Null if this is not a block header.
      *
-     * @throws StorageException of kind NEWER where it is one of a version to come
+     * @throws StorageException of kind NEWER if a newer version wrote it
      */
     public static @Nullable Block readHeader(ByteBuffer source) {
         byte[] header = new byte[HEADER_BYTES];
@@ -221,7 +221,7 @@ public record Block(
         long writtenAtMillis = fields.getLong();
         int count = fields.getInt();
         int length = fields.getInt();
-        // Whoever publishes may send what looks like a header.
+        // A payload may look like a header.
         return count < 0 || count > length / (RECORD_HEADER_BYTES + RecordCodec.SMALLEST_BYTES)
                 ? null
                 : new Block(firstOffset, startPosition, writtenAtMillis, count, new byte[0], length);

@@ -4,12 +4,12 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Collects records of consecutive offsets. Blocks built of it share its array, which only ever grows at the end, so a
+ * Collects records of consecutive offsets. Blocks built from it share its array, which only ever grows at the end, so a
  * later and longer block leaves the earlier ones intact.
  */
 public final class BlockBuilder {
 
-    /** Smaller blocks waste more of the file, larger ones take more memory to read. What is larger by itself has its own. */
+    /** Smaller blocks waste more of the file, larger ones take more memory to read. A larger record gets its own block. */
     public static final int FULL_BYTES = 48 * 1024;
 
     private static final int SMALLEST_ARRAY = 4 * 1024;
@@ -26,7 +26,7 @@ public final class BlockBuilder {
     }
 
     /**
-     * Goes on behind the records of a block, in the same array: of several that do so, only the last may be used.
+     * Continues a block in the same array. If several builders do so, only the last may be used.
      */
     public BlockBuilder(Block begun) {
         this.firstOffset = begun.firstOffset();
@@ -48,12 +48,12 @@ public final class BlockBuilder {
         return startPosition + length;
     }
 
-    /** Whether a record of so many bytes belongs here, and not to a new block. */
+    /** Whether a record of this size fits, or else needs a new block. */
     public boolean hasRoom(long bytes) {
         return length == 0 || length + bytes <= FULL_BYTES;
     }
 
-    /** Appends a message and tells what its record takes. */
+    /** Appends a message and returns the size of its record. */
     public int add(Append message) {
         ensureRoom(message.bound());
         ByteBuffer target = ByteBuffer.wrap(records);
@@ -66,7 +66,7 @@ public final class BlockBuilder {
         return Block.RECORD_HEADER_BYTES + bodyLength;
     }
 
-    /** Appends a record as it stands. */
+    /** Appends a record unchanged. */
     public void add(StoredRecord record) {
         ensureRoom(record.size());
         System.arraycopy(record.bytes(), record.from() - Block.RECORD_HEADER_BYTES, records, length, record.size());

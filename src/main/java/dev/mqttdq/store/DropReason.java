@@ -5,7 +5,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 
-/** Why a queued message was given up: by a bridge, by a message queue, or by either. */
+/** Why a bridge or message queue dropped or dead-lettered a message. */
 public enum DropReason implements Labelled {
     /** The partition was over {@code max_total_bytes} and this was its oldest message. */
     OVERFLOW,
@@ -13,13 +13,13 @@ public enum DropReason implements Labelled {
     EXPIRED,
     /** {@code max_publish_retries} attempts failed. */
     RETRIES_EXHAUSTED,
-    /** The remote ended the connection at it, again and again. */
+    /** A poison message: the remote repeatedly closed the connection on receiving it. */
     HUNG_UP,
     /** It is larger than the remote's Maximum Packet Size. */
     PACKET_TOO_LARGE,
-    /** Its remote topic is no valid topic name. */
+    /** Its remote topic is not a valid topic name. */
     INVALID_TOPIC,
-    /** It is larger than a partition takes, and was refused. */
+    /** It exceeds the maximum size of a stored message. */
     TOO_LARGE,
     /** It was in a file that could not be read. */
     CORRUPT,
@@ -29,9 +29,9 @@ public enum DropReason implements Labelled {
     PURGED,
     /** Its bridge uses another directory now; it is still on disk, in the orphaned queue. */
     ORPHANED,
-    /** It came while there was no connection, with QoS 0, and was not stored ({@code queue.store_qos0}). */
+    /** It arrived with QoS 0 while the remote was disconnected, and was not stored ({@code queue.store_qos0}). */
     OFFLINE,
-    /** A newer message of its topic came before {@code topic_interval_ms} was over. */
+    /** A newer message of its topic arrived before {@code topic_interval_ms} had passed. */
     TOPIC_INTERVAL,
     /** A newer message with the same key, or of the same topic, was stored before this one was sent. */
     REPLACED,
@@ -53,7 +53,7 @@ public enum DropReason implements Labelled {
     private static final List<DropReason> OF_BRIDGES =
             List.copyOf(EnumSet.complementOf(EnumSet.of(LIMIT, MAX_DELIVERIES, KEY_FAILED)));
 
-    /** Those that a bridge can have, in order. */
+    /** The reasons that apply to bridges, in order. */
     public static List<DropReason> ofBridges() {
         return OF_BRIDGES;
     }

@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest message of each key. Takes about 100 bytes for each, however long the key: of that only a part of its SHA-256 is
- * kept, long enough that no two keys share it. Not thread-safe; owned by the partition's thread.
+ * The newest message of each key. Each takes about 100 bytes whatever its length, because only half of its SHA-256 is kept. That is
+ * enough to rule out collisions. Not thread-safe; owned by the partition's thread.
  */
 final class KeyIndex {
 
@@ -47,7 +47,7 @@ final class KeyIndex {
         return new KeyHash(hash.getLong(), hash.getLong());
     }
 
-    /** Forgets what has ended, each time that this may be the half of all: so it takes little time for each message. */
+    /** Removes settled messages once they make up half of the index, so that the amortized cost is constant. */
     void forget(SettledOffsets settled, long left) {
         if (newest.size() > FEW + 2 * left) {
             newest.values().removeIf(known -> settled.contains(known.offset()));

@@ -3,7 +3,7 @@ package dev.mqttdq.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a partition must know of a message to replace or prefer it.
+ * The metadata that a partition needs to replace or prioritize a message.
  *
  * @param bytes the size of its record
  * @param resentArrival the original arrival time of a resent dead letter; {@link Long#MAX_VALUE} for any other message

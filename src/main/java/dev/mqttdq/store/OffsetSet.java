@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Numbers in order. Those that lie close together take a bit each, one by itself some 150 bytes. Not thread-safe. */
+/** A sorted set of numbers. Dense ones take one bit each, and an isolated one about 150 bytes. Not thread-safe. */
 final class OffsetSet {
 
     private static final int CHUNK_BITS = 10;
@@ -56,7 +56,7 @@ final class OffsetSet {
         return true;
     }
 
-    /** The lowest; null where there is none. */
+    /** The lowest; null if the set is empty. */
     @Nullable
     Long first() {
         Map.Entry<Long, BitSet> lowest = chunks.firstEntry();

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
  * How one partition keeps its messages.
  *
  * @param segmentBytes largest segment file, in bytes
- * @param maxTotalBytes most bytes of one partition on disk; the oldest messages go beyond it ({@link
+ * @param maxTotalBytes maximum size of one partition on disk; above it, the oldest messages are dropped ({@link
  *     DropReason#OVERFLOW}); {@link Long#MAX_VALUE} for no bound
  * @param syncAlways true: fsync before {@link AppendListener#stored}; false: leave it to the operating system
  * @param use what the partition is for
- * @param limits what else bounds it
- * @param priority says of a message of a queue, from 0 to 9, how much it is to be preferred; null: none is. Where it is not equal to the
- *     one before, all messages are read for it. Its {@code toString} must identify it across processes.
+ * @param limits further limits
+ * @param priority the priority of a queue's message, from 0 to 9; null for no priorities. If it differs from the previous function,
+ *     all messages are read again. Its {@code toString} must identify it across processes.
  */
 public record PartitionSettings(
         long segmentBytes,
@@ -30,13 +30,13 @@ public record PartitionSettings(
     public static final PartitionSettings UNLIMITED = new PartitionSettings(64 << 20, Long.MAX_VALUE, true);
 
     public enum Use {
-        /** The messages of a bridge: taken and settled nearly in order. */
+        /** The messages of a bridge: dispatched and settled nearly in order. */
         BRIDGE,
-        /** The messages of a bridge of which the newest of each topic counts: the topic is the key. */
+        /** A bridge that keeps only the newest message of each topic, which is the key. */
         LATEST_OF_BRIDGE,
-        /** A message queue: settled in any order, so that files of which little is left are rewritten. */
+        /** A message queue: settled in any order, so sparse files are compacted. */
         QUEUE,
-        /** A message queue of which the newest message of each key counts. */
+        /** A message queue that keeps only the newest message of each key. */
         LAST_VALUE_QUEUE;
 
         boolean isQueue() {
@@ -59,7 +59,7 @@ public record PartitionSettings(
                 QUEUE_SEGMENT_BYTES, Long.MAX_VALUE, syncAlways, lastValue ? Use.LAST_VALUE_QUEUE : Use.QUEUE, limits);
     }
 
-    /** The same with priorities, or without. */
+    /** A copy with this priority function, or none. */
     public PartitionSettings preferring(@Nullable ToIntFunction<BridgeMessage> other) {
         return new PartitionSettings(segmentBytes, maxTotalBytes, syncAlways, use, limits, other);
     }

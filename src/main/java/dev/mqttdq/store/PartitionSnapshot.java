@@ -3,19 +3,19 @@ package dev.mqttdq.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition at one moment; consistent in itself. {@code buffered + dispatched} messages are on disk and have no recorded
- * end yet; of them, {@code messages} have no end at all, {@code inflight} of these being handed out.
+ * A consistent view of a partition. {@code buffered + dispatched} messages have no settlement on disk yet. Of these, {@code messages}
+ * are not settled in memory either, and {@code inflight} of those are dispatched.
  *
- * @param buffered messages on disk, not handed out, whose end is not yet recorded on disk
- * @param dispatched messages handed out whose end is not yet recorded on disk
- * @param messages messages that have not ended
- * @param inflight messages handed out that have not ended
+ * @param buffered undispatched messages without a settlement on disk
+ * @param dispatched dispatched messages without a settlement on disk
+ * @param messages unsettled messages
+ * @param inflight dispatched, unsettled messages
  * @param deferred those of {@code buffered} that are {@linkplain PartitionQueue#defer deferred}
  * @param gaps runs of unsettled messages between settled ones; each takes memory, and space in every checkpoint
  * @param bytesOnDisk bytes of all files of the partition
- * @param liveBytes bytes of records that have not ended
- * @param oldestArrivalMillis arrival of the oldest message without an end, in milliseconds since the epoch; 0 for none
- * @param problem why the partition cannot store now, or what it lost when it was opened; null when all is well
+ * @param liveBytes bytes of the unsettled records
+ * @param oldestArrivalMillis arrival of the oldest unsettled message, in milliseconds since the epoch; 0 for none
+ * @param problem why the partition cannot store now, or what it lost when it was opened; null if there is no problem
  * @param broken whether it cannot store now
  */
 public record PartitionSnapshot(

@@ -7,8 +7,8 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * What has passed through the partitions of one bridge, or through one message queue, since the process started. They outlive
- * a rebuild of the bridge. Any thread may read and add; once drained, {@code enqueue = dequeue = publish + drop}.
+ * The message counts of one bridge or message queue since the process started. They outlive a rebuild of the
+ * bridge. Any thread may read and add; once drained, {@code enqueue = dequeue = publish + drop}.
  */
 public final class QueueCounters {
 
@@ -17,22 +17,22 @@ public final class QueueCounters {
     private final LongAdder publish = new LongAdder();
     private final Map<DropReason, LongAdder> drop = new ConcurrentHashMap<>();
 
-    /** Messages accepted: on disk, so counted also when they were found there at start. */
+    /** Messages stored, including those found on disk at startup. */
     public long enqueue() {
         return enqueue.sum();
     }
 
-    /** Messages whose end is recorded on disk. */
+    /** Messages whose settlement is on disk. */
     public long dequeue() {
         return dequeue.sum();
     }
 
-    /** Messages the remote took, or a consumer acknowledged. */
+    /** Messages that the remote or a consumer acknowledged. */
     public long publish() {
         return publish.sum();
     }
 
-    /** Messages given up, for whatever reason. */
+    /** Messages dropped or dead-lettered, for any reason. */
     public long drop() {
         return drop.values().stream().mapToLong(LongAdder::sum).sum();
     }
@@ -46,14 +46,14 @@ public final class QueueCounters {
         enqueue.add(count);
     }
 
-    /** Adds messages that ended; to be called when their end is on disk. */
+    /** Adds messages whose settlement is now on disk. */
     public void settled(Settlement settlement, long count) {
         if (settlement instanceof Settlement.Dropped dropped) {
             adder(dropped.reason()).add(count);
         } else {
             publish.add(count);
         }
-        // Last, so that who sees the end of a message sees its cause as well.
+        // Last, so that a reader that sees a settlement also sees its cause.
         dequeue.add(count);
     }
 

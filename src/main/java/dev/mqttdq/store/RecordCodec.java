@@ -58,7 +58,7 @@ final class RecordCodec {
 
     private RecordCodec() {}
 
-    /** The most bytes a message can take; exact but for the length of its strings in UTF-8. */
+    /** An upper bound of the encoded size; exact except for the UTF-8 length of its strings. */
     static long bound(BridgeMessage message, @Nullable String key) {
         long bytes = FIXED_BYTES + bound(key) + bound(message.topic()) + message.payload().length;
         MessageProperties properties = message.properties();
@@ -128,7 +128,7 @@ final class RecordCodec {
         target.put(presentAt, (byte) present);
     }
 
-    /** @throws StorageException of kind NEWER where this first byte of a record is not that of this version */
+    /** @throws StorageException of kind NEWER if this first byte of a record is an unknown layout version */
     static void requireKnown(byte version) {
         if (version != VERSION) {
             throw StorageException.newer("a message of layout " + version, VERSION);
@@ -138,8 +138,7 @@ final class RecordCodec {
     /**
      * Reads a message back.
      *
-     * @throws StorageException of kind CORRUPT where the bytes are no record, of kind NEWER where they are one of a version to
-     *     come
+     * @throws StorageException of kind CORRUPT if the bytes are not a record, of kind NEWER if a newer version wrote them
      */
     static StoredMessage decode(long offset, ByteBuffer source) {
         int length = source.remaining();

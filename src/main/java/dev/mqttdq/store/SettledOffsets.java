@@ -6,13 +6,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Which offsets of a partition have ended: all below a low-water mark, and ranges above it. The mark never passes an
- * offset that has not ended. Not thread-safe.
+ * Which offsets of a partition are settled: all below a low-water mark, and ranges above it. The mark never passes an unsettled offset. Not thread-safe.
  *
  * <pre>
  *  1  layout version, 1
  *  8  low-water mark
- *  4  number of ranges, each: first offset (8), offset behind the last (8)
+ *  4  number of ranges, each: first offset (8), offset after the last (8)
  * </pre>
  */
 public final class SettledOffsets {
@@ -22,14 +21,14 @@ public final class SettledOffsets {
     private static final int RANGE_BYTES = 16;
 
     private long low;
-    /** First offset to the offset behind the last; apart from each other and above {@link #low}. */
+    /** First offset to the offset after the last; not adjacent, and above {@link #low}. */
     private final TreeMap<Long, Long> ranges = new TreeMap<>();
 
     public SettledOffsets(long low) {
         this.low = low;
     }
 
-    /** The lowest offset that has not ended. */
+    /** The lowest unsettled offset. */
     public long low() {
         return low;
     }
@@ -38,7 +37,7 @@ public final class SettledOffsets {
         return offset < low || next(offset) != offset;
     }
 
-    /** The lowest offset that has not ended, from this one on. */
+    /** The lowest unsettled offset, from this one on. */
     public long next(long offset) {
         if (offset < low) {
             return low;
@@ -47,13 +46,13 @@ public final class SettledOffsets {
         return range == null || range.getValue() <= offset ? offset : range.getValue();
     }
 
-    /** The lowest offset above this one that has ended; {@link Long#MAX_VALUE} where there is none. */
+    /** The lowest settled offset above this one; {@link Long#MAX_VALUE} if there is none. */
     public long nextSettled(long offset) {
         Long range = ranges.higherKey(offset);
         return range == null ? Long.MAX_VALUE : range;
     }
 
-    /** How many of {@code [from, to)} have ended. */
+    /** How many of {@code [from, to)} are settled. */
     public long count(long from, long to) {
         long count = 0;
         for (long offset = from; offset < to; ) {
@@ -64,7 +63,7 @@ public final class SettledOffsets {
         return count;
     }
 
-    /** Adds {@code [from, to)} and tells how many of them had not ended before. */
+    /** Adds {@code [from, to)} and returns how many of them were unsettled. */
     public long add(long from, long to) {
         long first = Math.max(from, low);
         if (first >= to) {
@@ -96,12 +95,12 @@ public final class SettledOffsets {
         }
     }
 
-    /** The number of runs of unsettled offsets that have settled ones behind them. */
+    /** The number of runs of unsettled offsets that are followed by settled ones. */
     int gaps() {
         return ranges.size();
     }
 
-    /** How long {@link #encode} makes it. */
+    /** The length of the result of {@link #encode}. */
     int encodedBytes() {
         return HEADER_BYTES + ranges.size() * RANGE_BYTES;
     }
@@ -113,7 +112,7 @@ public final class SettledOffsets {
         return target.array();
     }
 
-    /** @throws StorageException of kind CORRUPT where the bytes make no sense, of kind NEWER where they are of a version to come */
+    /** @throws StorageException of kind CORRUPT if the bytes are truncated, of kind NEWER if a newer version wrote them */
     public static SettledOffsets decode(byte[] encoded) {
         ByteBuffer source = ByteBuffer.wrap(encoded);
         try {

@@ -1,12 +1,12 @@
 package dev.mqttdq.store;
 
-/** How a message ended: {@link Published} or {@link Dropped}. */
+/** How a message left its queue: {@link Published} or {@link Dropped}. */
 public sealed interface Settlement {
 
-    /** The remote took it, or a consumer acknowledged it. */
+    /** The remote or a consumer acknowledged it. */
     Settlement PUBLISHED = new Published();
 
-    /** Given up for a reason. */
+    /** It was dropped or dead-lettered. */
     static Settlement dropped(DropReason reason) {
         return new Dropped(reason);
     }

@@ -2,25 +2,25 @@ package dev.mqttdq.store;
 
 import org.jspecify.annotations.Nullable;
 
-/** Why the disk could not do what it was asked to. */
+/** A failure of the storage engine. */
 public class StorageException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
     public enum Kind {
-        /** No space left, or less than the reserve; passes by itself when there is space again. */
+        /** No space left, or less than the reserve; clears when space is freed. */
         FULL,
         /** Stored bytes are not what was written. */
         CORRUPT,
         /** The queue was closed. */
         CLOSED,
-        /** A later version of the service has written what this one cannot know; it must stay as it is. */
+        /** A newer version wrote data in a format that this one does not know. The data must not be changed. */
         NEWER,
-        /** The directory is another's: in use by a process or another queue of this one, or not this service's at all. */
+        /** The directory is in use by another process or queue, or does not belong to this service. */
         LOCKED,
-        /** The record is larger than a partition takes. */
+        /** The record exceeds the maximum size. */
         TOO_LARGE,
-        /** Anything else the operating system said. */
+        /** Any other I/O error. */
         IO
     }
 
@@ -40,10 +40,10 @@ public class StorageException extends RuntimeException {
     }
 
     /**
-     * The refusal of what a later version of the service has written.
+     * The error for data that a newer version wrote.
      *
-     * @param what it is, with its layout where that is known
-     * @param known the latest layout of it that this version knows
+     * @param what describes the data, with its format version if that is known
+     * @param known the latest format that this version supports
      */
     public static StorageException newer(String what, int known) {
         return new StorageException(

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A message on disk.
  *
- * @param offset its place in the partition, growing by one with each message, never reused
- * @param key as it was appended with
+ * @param offset its position in the partition, growing by one with each message, never reused
+ * @param key the key that it was appended with
  */
 public record StoredMessage(
         long offset, BridgeMessage message, @Nullable String key) {}

@@ -16,18 +16,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits in some partitions, for somebody who looks at it while they are in use. Looking disturbs nothing; each call reads a
- * bounded amount, holds a bounded amount, and blocks until the disk has answered.
+ * Lets an operator browse and delete the messages of partitions that are in use. Browsing does not affect delivery. Each call reads
+ * and holds a bounded amount, and blocks until the disk has responded.
  */
 public final class StoredMessages {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int READ_AT_ONCE = 500;
     private static final long BYTES_AT_ONCE = 1 << 20;
-    /** So many are looked at in one call, and as many bytes returned. */
-    private static final int MOST_READ = 50_000;
+    /** The most messages that one call scans. */
+    private static final int MAX_SCANNED = 50_000;
 
-    private static final long MOST_BYTES = 4L << 20;
+    /** The most bytes that one call returns. */
+    private static final long MAX_BYTES = 4L << 20;
 
     private final List<PartitionQueue> partitions;
 
@@ -36,13 +37,13 @@ public final class StoredMessages {
     }
 
     /**
-     * Where a message lies; as text {@code partition-offset}.
+     * The position of a message; as text {@code partition-offset}.
      *
      * @param partition its index here
      */
     public record Place(int partition, long offset) {
 
-        /** Reverses {@link #toString}; null where the text is none. */
+        /** Reverses {@link #toString}; null if the text is invalid. */
         public static @Nullable Place of(String text) {
             String[] parts = text.split("-", 2);
             return text.matches("\\d{1,9}-\\d{1,18}")
@@ -56,24 +57,24 @@ public final class StoredMessages {
         }
     }
 
-    /** One that was looked for. */
+    /** A search result. */
     public record Found(Place place, StoredMessage stored) {}
 
-    /** @param next where to go on; null where all was looked at */
+    /** @param next where to continue; null after the last message */
     public record Page(List<Found> found, @Nullable Place next) {}
 
     /**
-     * Looks for messages, in the order of each partition.
+     * Searches for messages, in the order of each partition.
      *
      * @param from null to begin
-     * @throws StorageException where a disk does not answer
+     * @throws StorageException if a disk fails or does not respond
      */
     public Page find(Predicate<BridgeMessage> wanted, int limit, @Nullable Place from) {
         List<Found> found = new ArrayList<>();
         Place next = from == null ? new Place(0, 0) : from;
         long bytes = 0;
         int read = 0;
-        while (next.partition < partitions.size() && found.size() < limit && bytes < MOST_BYTES && read < MOST_READ) {
+        while (next.partition < partitions.size() && found.size() < limit && bytes < MAX_BYTES && read < MAX_SCANNED) {
             List<StoredMessage> some =
                     answer(partitions.get(next.partition).browse(next.offset, READ_AT_ONCE, BYTES_AT_ONCE));
             read += some.size();
@@ -95,9 +96,9 @@ public final class StoredMessages {
     }
 
     /**
-     * Deletes messages that are not under way, and tells how many those were.
+     * Deletes those of the messages that are not dispatched, and returns their number.
      *
-     * @throws StorageException where a disk does not answer
+     * @throws StorageException if a disk fails or does not respond
      */
     public int delete(List<Place> places) {
         Map<Integer, List<Long>> offsets = places.stream()
@@ -109,13 +110,13 @@ public final class StoredMessages {
     }
 
     /**
-     * What a partition answers.
+     * Waits for the result of a request to a partition.
      *
-     * @throws StorageException where it fails, or does not answer in time
+     * @throws StorageException if it fails or times out
      */
-    public static <T> T answer(CompletableFuture<T> asked) {
+    public static <T> T answer(CompletableFuture<T> request) {
         try {
-            return PartitionQueues.await(asked.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+            return PartitionQueues.await(request.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
         } catch (CompletionException e) {
             throw new StorageException(StorageException.Kind.IO, "timeout while waiting for the disk", e);
         }

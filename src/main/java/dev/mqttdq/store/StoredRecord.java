@@ -3,7 +3,7 @@ package dev.mqttdq.store;
 import java.nio.ByteBuffer;
 
 /**
- * One record as read from a block, its checksum verified; decoded only when asked.
+ * One record as read from a block, its checksum verified; decoded on demand.
  *
  * @param bytes shared with the block: not to be written to
  * @param from where the record's body begins
@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
  */
 public record StoredRecord(long offset, byte[] bytes, int from, int length) {
 
-    /** What the record takes in its block. */
+    /** The size of the record in its block. */
     public int size() {
         return Block.RECORD_HEADER_BYTES + length;
     }

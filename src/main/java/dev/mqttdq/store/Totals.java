@@ -1,13 +1,13 @@
 package dev.mqttdq.store;
 
 /**
- * What has not ended of a segment, or of several.
+ * The unsettled messages of one or more segments.
  *
- * @param messages how many there are
- * @param bytes what their records take
+ * @param messages their number
+ * @param bytes the size of their records
  * @param fileBytes bytes of the files
- * @param diskShare bytes of the files but for the shares of what has ended
- * @param inUse segments of which something is left
+ * @param diskShare bytes of the files, without the share of the settled messages
+ * @param inUse segments with unsettled messages
  */
 public record Totals(long messages, long bytes, long fileBytes, long diskShare, int inUse) {
 

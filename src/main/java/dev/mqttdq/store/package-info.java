@@ -1,4 +1,4 @@
-/** Everything that touches the disk: partitions, which keep the messages of bridges and queues, and what of them is settled. */
+/** Storage: the partitions that hold the messages of bridges and queues, their settlements, and the interfaces of an engine. */
 @NullMarked
 package dev.mqttdq.store;
 
