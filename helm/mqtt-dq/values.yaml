@@ -69,6 +69,7 @@ drain:
 # The configuration file, in HOCON. Changes apply without a restart. The value "${EMQXDQ_NAME}" is read from the key
 # EMQXDQ_NAME of the Secret in secrets.environment.
 config: |
+  defaults = v2
   local {
     server = "mosquitto:1883"
   }
@@ -77,20 +78,19 @@ config: |
     #   server = "broker.example.com:8883"
     #   username = "site-1"
     #   password = "${EMQXDQ_CLOUD_PASSWORD}"
-    #   ssl { enable = true, verify = verify_peer }
+    #   ssl.enable = true
     # }
   }
   bridges {
     # to-cloud {
     #   remote = cloud
-    #   proto_ver = v5
     #   filter_topic = "devices/#"
     #   remote_topic = "site-1/${topic}"
     # }
   }
   # queues {
   #   declare {
-  #     orders { topic_filter = "orders/#", is_lastvalue = false }
+  #     orders { topic_filter = "orders/#" }
   #   }
   #   listener {
   #     users { worker = "${EMQXDQ_WORKER_HASH}" }

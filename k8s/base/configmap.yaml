@@ -8,6 +8,7 @@ metadata:
     app.kubernetes.io/version: 0.4.0
 data:
   bridges.conf: |
+    defaults = v2
     local {
       server = "mosquitto:1883"
     }
@@ -16,20 +17,19 @@ data:
       #   server = "broker.example.com:8883"
       #   username = "site-1"
       #   password = "${EMQXDQ_CLOUD_PASSWORD}"
-      #   ssl { enable = true, verify = verify_peer }
+      #   ssl.enable = true
       # }
     }
     bridges {
       # to-cloud {
       #   remote = cloud
-      #   proto_ver = v5
       #   filter_topic = "devices/#"
       #   remote_topic = "site-1/${topic}"
       # }
     }
     # queues {
     #   declare {
-    #     orders { topic_filter = "orders/#", is_lastvalue = false }
+    #     orders { topic_filter = "orders/#" }
     #   }
     #   listener {
     #     users { worker = "${EMQXDQ_WORKER_HASH}" }

@@ -93,8 +93,14 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
 {{- define "mqtt-dq.configData" -}}
+{{- /* A release that leaves config alone and has its bridges or queues elsewhere must not switch to v2 through an upgrade. */ -}}
+{{- $config := .Values.config -}}
+{{- $isDefault := eq (regexReplaceAll `#.*|\s` $config "") `defaults=v2local{server="mosquitto:1883"}remotes{}bridges{}` -}}
+{{- if and $isDefault (or .Values.application .Values.extraArgs .Values.extraEnv .Values.extraEnvFrom .Values.queues.listener.enabled) -}}
+{{- $config = trimPrefix "defaults = v2\n" $config -}}
+{{- end -}}
 bridges.conf: |
-  {{- .Values.config | nindent 2 }}
+  {{- $config | nindent 2 }}
 {{- with include "mqtt-dq.application" . }}
 application.yaml: |
   {{- . | nindent 2 }}

@@ -73,9 +73,10 @@ async function makesTheFirstBridge() {
   await page.getByRole('heading', {name: 'The message has arrived'}).waitFor();
   await page.getByText('cloud accepted it as devices/test').waitFor();
   await look('message');
-  const saved = (await (await page.request.get(`${api}/config`)).json()).bridges['to-cloud'];
-  assert.equal(saved.proto_ver, 'v5');
-  assert.match(saved.clientid_prefix, /^dq-[0-9a-f]+-$/);
+  const saved = await (await page.request.get(`${api}/config`)).json();
+  assert.equal(saved.defaults, 'v2');
+  assert.equal(saved.bridges['to-cloud'].proto_ver, 'v5');
+  assert.equal(saved.bridges['to-cloud'].clientid_prefix, undefined);
 }
 
 async function refusesAtTheField() {

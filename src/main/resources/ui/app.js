@@ -118,13 +118,18 @@ function App() {
         <summary>Configuration warnings: ${data.config.warnings.length}</summary>
         <ul>${data.config.warnings.map(warning => html`<li key=${warning}>${warning}</li>`)}</ul>
       </details>`}
+    ${page === 'config' && data?.config.notes && html`
+      <details class="banner">
+        <summary>Notes on default values: ${data.config.notes.length}</summary>
+        <ul>${data.config.notes.map(note => html`<li key=${note}>${note}</li>`)}</ul>
+      </details>`}
     <main id="main" tabindex="-1" class=${error && data ? 'stale' : ''}>
       ${!data && !error && html`<p class="loading">Loading …</p>`}
       ${data && (page === 'config'
         ? html`<${Editor} place=${place} config=${config} current=${data.config.generation} bridges=${data.bridges}
                           done=${text => setMessage({text, bad: false})} />`
         : page === 'queues'
-          ? html`<${QueuePages} name=${place[0]} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
+          ? html`<${QueuePages} isV2=${data.config.defaults === 'v2'} name=${place[0]} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
         : page === 'first'
           ? html`<${FirstMessage} name=${place[0]} bridge=${data.bridges.find(bridge => bridge.name === place[0])} />`
         : page === 'bridges'

@@ -1,6 +1,6 @@
 import {useCallback, useEffect, useMemo, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
-import {SECTIONS, withoutDefaults} from './draft.js';
+import {SECTIONS, withV2Defaults, withoutDefaults} from './draft.js';
 
 /** How long somebody pauses before the service is asked what it thinks of the draft. */
 const PAUSE = 400;
@@ -9,9 +9,11 @@ const NOTHING = {schema: null, base: null, tree: null, problems: [], failure: nu
 
 /** The configuration in force without its defaults, and what is to be known to change it. */
 export async function read() {
-  const [schema, {shown, tag}] = await Promise.all([api.schema(), api.configuration()]);
+  const [ofV1, {shown, tag}] = await Promise.all([api.schema(), api.configuration()]);
+  const schema = shown.defaults === 'v2' ? withV2Defaults(ofV1) : ofV1;
   const tree = withoutDefaults(shown, schema);
   return {
+    isV2: shown.defaults === 'v2', isEmpty: Object.keys({...shown.remotes, ...shown.queues?.declare}).length === 0,
     schema, tree, readOnly: shown.read_only ?? null, base: {tag, generation: shown.generation, source: shown.source, tree},
   };
 }

@@ -76,13 +76,28 @@ export function renamed(tree, section, from, to, saved) {
 /** A file says what differs: defaults, which the service fills in when it shows a configuration, are left out. */
 export function withoutDefaults(tree, schema) {
   const sections = Object.keys(SECTIONS).map(section => {
-    const optional = fieldsOf(schema, section).filter(field => !field.required);
+    const optional = fieldsOf(schema, section).filter(field => !field.required && !field.spec.shownOnlyIfSet);
     const items = Object.entries(tree[section]).map(([name, item]) => [name, optional
       .filter(({key, spec}) => ['', String(defaultOf(spec, name))].includes(String(valueOf(item, key))))
       .reduce((rest, {key}) => withValue(rest, key, undefined), item)]);
     return [section, Object.fromEntries(items)];
   });
   return Object.fromEntries(sections);
+}
+
+const V2_DEFAULTS = {
+  bridges: {proto_ver: 'as the remote', proto_fallback: true, clientid_prefix: 'unique to this site', keepalive_s: 'as the remote', max_inflight: 'auto',
+    connect_on_demand: true},
+  remotes: {'ssl.verify': 'verify_peer', clientid_prefix: 'unique to this site', watch_drops: false},
+};
+
+/** The schema for defaults = v2. The service shows these settings only if they are set, so they are never dropped. */
+export function withV2Defaults(schema) {
+  const copy = structuredClone(schema);
+  Object.entries(V2_DEFAULTS).forEach(([section, defaults]) => fieldsOf(copy, section)
+    .filter(({key}) => key in defaults)
+    .forEach(({key, spec}) => Object.assign(spec, {default: defaults[key], shownOnlyIfSet: true})));
+  return copy;
 }
 
 /** What a new item starts as. */

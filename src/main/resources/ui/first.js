@@ -58,7 +58,7 @@ function withCertificates(ssl, values) {
 }
 
 /** The configuration with what was typed. */
-function filled(tree, {remote, server, username, password, tls, bridge, filter_topic, remote_topic, ...source}, version) {
+function filled({tree, defaults}, {remote, server, username, password, tls, bridge, filter_topic, remote_topic, ...source}, version) {
   const before = tree.remotes[remote] ?? {};
   const ssl = tls === (before.ssl?.enable === true) ? before.ssl : {verify: 'verify_peer', ...before.ssl, enable: tls};
   const next = withItem(tree, 'remotes', remote, {
@@ -71,9 +71,9 @@ function filled(tree, {remote, server, username, password, tls, bridge, filter_t
   if (local.length > 0) {
     next.local = Object.fromEntries(local);
   }
-  return withItem(next, 'bridges', bridge, {
-    remote, filter_topic: filter_topic || 'mqtt-dq/test', remote_topic, proto_ver: version, clientid_prefix: CLIENT_ID_PREFIX,
-    max_inflight: 'auto',
+  return withItem({...next, defaults}, 'bridges', bridge, {
+    remote, filter_topic: filter_topic || 'mqtt-dq/test', remote_topic, proto_ver: version,
+    ...defaults === 'v1' && {clientid_prefix: CLIENT_ID_PREFIX, max_inflight: 'auto'},
   });
 }
 
@@ -89,8 +89,10 @@ export function FirstRun() {
     }, setRefusal);
   }, []);
   const send = (request, version) => {
-    const {base: {generation, source, tag}, tree} = config;
-    return request({generation, source, ...filled(tree, values, version)}, tag);
+    const {base: {generation, source, tag}, tree, isV2, isEmpty} = config;
+    // Existing remotes and queues keep their defaults.
+    const defaults = isV2 || isEmpty ? 'v2' : 'v1';
+    return request({generation, source, ...filled({tree, defaults}, values, version)}, tag);
   };
   // Only MQTT 5 reports rejected messages, so it is preferred. A failure says nothing about the versions that the remote accepts.
   const negotiate = async () => {
@@ -189,17 +191,16 @@ function ByHand({why}) {
   return html`
     <section class="card empty">
       <h2>No bridges yet</h2>
-      <p>${why}. To create bridges here, start the service with a writable configuration file:</p>
-      <pre tabindex="0">${`touch bridges.conf
-java -jar mqtt-dq.jar --config=bridges.conf`}</pre>
+      <p>${why}. To create bridges here, give this service a writable configuration file. For a systemd
+        service, see "Permissions" in docs/install/systemd.md; otherwise restart it with <code>--config=FILE</code>.</p>
       <p>You can also edit the file directly. A bridge starts as soon as you save it:</p>
-      <pre tabindex="0">${`remotes {
+      <pre tabindex="0">${`defaults = v2
+remotes {
   cloud { server = "broker.example.com:1883" }
 }
 bridges {
   to-cloud {
     remote = cloud
-    proto_ver = v5
     filter_topic = "devices/#"
     remote_topic = "\${topic}"
   }

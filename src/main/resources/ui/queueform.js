@@ -28,10 +28,10 @@ const FIELDS = [
 ];
 
 /** Makes a queue, or changes what may be changed of one. */
-export function QueueForm({queue, onClose, onSaved}) {
+export function QueueForm({queue, isV2, onClose, onSaved}) {
   const dialog = useRef(null);
   const existing = queue.name !== undefined;
-  const [values, setValues] = useState(() => existing ? flat(queue) : {is_lastvalue: true});
+  const [values, setValues] = useState(() => existing ? flat(queue) : {is_lastvalue: !isV2});
   const [problem, setProblem] = useState(null);
   useEffect(() => dialog.current.showModal(), []);
   const save = async event => {

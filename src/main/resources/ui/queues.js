@@ -16,7 +16,7 @@ const byUrgency = (one, other) =>
   STATES.indexOf(toneOf(one)) - STATES.indexOf(toneOf(other)) || one.name.localeCompare(other.name, 'en', {numeric: true});
 
 /** The list of message queues, or one of them. */
-export function QueuePages({name, live: {data: queues, error, refresh}, history, view, setView, act}) {
+export function QueuePages({isV2, name, live: {data: queues, error, refresh}, history, view, setView, act}) {
   const [form, setForm] = useState(null);
   const [asked, setAsked] = useState(null);
   const [renaming, setRenaming] = useState(false);
@@ -33,7 +33,7 @@ export function QueuePages({name, live: {data: queues, error, refresh}, history,
       ? html`<${QueueList} queues=${queues} history=${history} view=${view} setView=${setView} add=${() => setForm({})} />`
       : html`<${QueuePage} name=${name} queue=${queue} track=${history.of(name)} act=${change} edit=${() => setForm(queue)}
                            rename=${() => setRenaming(true)} remove=${() => setAsked(queue)} />`}
-    ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} onClose=${() => setForm(null)} onSaved=${saved => {
+    ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} isV2=${isV2} onClose=${() => setForm(null)} onSaved=${saved => {
       setForm(null);
       change(async () => {}, `${saved} saved.`);
       location.hash = addressOf.queue(saved);

@@ -54,6 +54,7 @@ final class CheckCommand implements Callable<Integer> {
         List<Notice> notices = new ArrayList<>(configuration.notices());
         notices.addAll(CredentialFiles.check(configuration));
         terminal.report(notices);
+        configuration.notes().forEach(note -> terminal.err().println("note: " + note));
         if (strict && !notices.isEmpty()) {
             throw new CommandFailure(CommandLine.INVALID, file + " has warnings, which --strict does not allow");
         }

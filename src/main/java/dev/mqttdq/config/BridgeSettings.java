@@ -21,6 +21,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param remote The broker to forward to: a name in <code>remotes</code>, or {@code local} if {@code source} is a remote.
  * @param protoVer MQTT version for publishing: 3.1, 3.1.1 or 5.0. Only MQTT 5 can report a rejected message; with older versions,
  *     a message denied by an ACL can be lost and still count as published.
+ * @param protoFallback Whether {@code proto_ver = v5} falls back to MQTT 3.1.1 if the remote does not support MQTT 5. Never with
+ *     {@code site} or {@code max_hops}.
  * @param clientidPrefix Client ID prefix, followed by the connection index. Must be unique per site. Empty selects the default.
  * @param keepalive MQTT keep-alive in seconds; 0 disables it. An MQTT 5 remote's Server Keep Alive overrides it.
  * @param poolSize Number of connections to the remote. Always 1 with the {@code azure-iot-hub} profile.
@@ -63,13 +65,13 @@ public record BridgeSettings(
         @Quiet @DefaultValue(BrokerSettings.LOCAL) BrokerSettings source,
         BrokerSettings remote,
         @DefaultValue("v4") ProtocolVersion protoVer,
+        @Quiet @DefaultValue("false") boolean protoFallback,
         @DefaultValue("emqx-dq-<name>-") String clientidPrefix,
 
         @Name("keepalive_s") @DefaultValue("60") @Min(0) @Max(65_535)
         Duration keepalive,
 
         @DefaultValue("4") @Min(1) int poolSize,
-        @Quiet @DefaultValue("false") boolean connectOnDemand,
         @DefaultValue("4") @Min(1) int bufferPoolSize,
         TopicFilters filterTopic,
         @Nullable TopicFilters excludeTopic,
@@ -82,6 +84,7 @@ public record BridgeSettings(
         @Auto @DefaultValue("32") @Min(1) @Max(65_535) int maxInflight,
         @Quiet @DefaultValue("0") @Min(0) @Max(9) int priority,
         @DefaultValue("clean") RemoteSession remoteSession,
+        @Quiet @DefaultValue("false") boolean connectOnDemand,
         @DefaultValue("false") boolean restoreRetained,
         @Live @DefaultValue("${qos}") QosRule remoteQos,
         @Live @DefaultValue("${retain}") RetainRule remoteRetain,
@@ -145,6 +148,11 @@ public record BridgeSettings(
         public boolean apply(boolean retain) {
             return this == KEEP ? retain : this == TRUE;
         }
+    }
+
+    /** Loop prevention relies on user properties, so it rules out the fallback to MQTT 3.1.1. */
+    public boolean allowsVersionFallback() {
+        return protoFallback && protoVer == ProtocolVersion.V5 && site == null && maxHops == 0;
     }
 
     public boolean hasAutoWindow() {

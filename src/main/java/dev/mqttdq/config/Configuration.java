@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -17,18 +18,22 @@ import org.springframework.boot.context.properties.bind.Name;
  *
  * @param dataDir absolute
  * @param nodeName this instance among several
+ * @param defaults The set of default values. {@code v2} is recommended; {@code v1} is compatible with the EMQX plugin. Explicit
+ *     settings override both.
  * @param local the local broker, with the server that it has by default
  * @param remotes by name, sorted
  * @param bridges by name, sorted
  * @param queues the message queues, which share nothing with bridges but the local broker
  * @param notifying how this instance says how it is
  * @param variables what stands for values that came from variables, as <code>${EMQXDQ_NAME}</code>, by the keys of those values
+ * @param implied the keys that are not set and whose value depends on {@code defaults}
  * @param notices what is to be said about it, in its order
  */
 @ConfigurationProperties("mqtt-dq")
 public record Configuration(
         Path dataDir,
         String nodeName,
+        @DefaultValue("v1") Defaults defaults,
         @DefaultValue("localhost:1883") BrokerSettings local,
         ClusterSettings cluster,
         EngineSettings engine,
@@ -38,6 +43,7 @@ public record Configuration(
         @Name("notify") NotifySettings notifying,
         CanarySettings canary,
         Map<String, String> variables,
+        Set<String> implied,
         List<Notice> notices) {
 
     private static final String NAME = "[A-Za-z0-9_-]+";
@@ -45,6 +51,18 @@ public record Configuration(
 
     public Configuration with(List<Notice> said) {
         return Records.copy(Configuration.class, this, Map.of("notices", said));
+    }
+
+    /** Whether both have the same values, whichever of them are written out and whichever notices they have. */
+    public boolean hasSameValues(Configuration other) {
+        Map<String, Object> ignored = Map.of("implied", Set.of(), "notices", List.of());
+        return Records.copy(Configuration.class, this, ignored)
+                .equals(Records.copy(Configuration.class, other, ignored));
+    }
+
+    /** The risky defaults in use, one line each. Unlike {@link #notices}, they are not warnings. */
+    public List<String> notes() {
+        return RiskyDefaults.of(this);
     }
 
     /** A value as people may see it: the name of the variable it came from, for that may hold a secret. */

@@ -2,6 +2,7 @@ package dev.mqttdq.config;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The configuration in force and how it came about.
@@ -29,5 +30,10 @@ public record ConfigurationState(
 
     public ConfigurationState next(Configuration following, Reload reload) {
         return new ConfigurationState(following, generation + 1, source, reload.at(), reload);
+    }
+
+    /** The same generation with an equivalent configuration. */
+    public ConfigurationState with(Configuration equivalent) {
+        return Records.copy(ConfigurationState.class, this, Map.of("configuration", equivalent));
     }
 }

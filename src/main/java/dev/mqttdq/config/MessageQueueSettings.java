@@ -116,6 +116,14 @@ public record MessageQueueSettings(
         return Records.copy(MessageQueueSettings.class, this, Map.of("name", otherName, "topicFilter", otherFilter));
     }
 
+    /** For a declaration that leaves the type open. */
+    public MessageQueueSettings withTypeOf(MessageQueueSettings existing) {
+        KeyExpression key = existing.keyExpression();
+        return key == null
+                ? this
+                : Records.copy(MessageQueueSettings.class, this, Map.of("lastValue", true, "keyExpression", key));
+    }
+
     /** Those of the same queue under another name. */
     public MessageQueueSettings renamed(String otherName) {
         return Records.copy(MessageQueueSettings.class, this, Map.of("name", otherName, "renamedFrom", name));

@@ -7,6 +7,7 @@ import jakarta.validation.constraints.Pattern;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.bind.Name;
@@ -19,6 +20,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param usernameProperty User property in which the local broker passes the publisher's user name
  *     ({@code message.headers.username}).
  * @param declared by name, sorted
+ * @param defaults the configuration's top-level setting
+ * @param untyped the declared queues that are regular only by default; an existing last-value queue keeps its type
  */
 public record MessageQueuesSettings(
         @Name("") Options options,
@@ -31,7 +34,20 @@ public record MessageQueuesSettings(
                         @Pattern(regexp = MessageQueueSettings.NAME_PATTERN, message = MessageQueueSettings.NAME_RULE)
                         String,
                         MessageQueueSettings>
-                declared) {
+                declared,
+
+        Defaults defaults,
+        Set<String> untyped) {
+
+    /** With the defaults of v1. */
+    public MessageQueuesSettings(
+            Options options,
+            Listener listener,
+            @Nullable String fromProperty,
+            @Nullable String usernameProperty,
+            Map<String, MessageQueueSettings> declared) {
+        this(options, listener, fromProperty, usernameProperty, declared, Defaults.V1, Set.of());
+    }
 
     /** Why a queue may not do what it was made for, in sentences; the queue is valid all the same. */
     public List<String> warnings(MessageQueueSettings queue) {
@@ -87,6 +103,8 @@ public record MessageQueuesSettings(
      * Where consumers connect.
      *
      * @param enabled Whether consumers can connect. {@code auto} opens the port once a queue exists.
+     * @param address IP address or host name to listen on, for both ports. Empty selects all interfaces. In a cluster, the peers
+     *     must be able to reach it.
      * @param port TCP port. 0 picks a free port.
      * @param wsPort Port for MQTT over WebSocket at {@code /mqtt}. 0 disables it.
      * @param allowAnonymous Whether clients can connect without a user name. ACL rules still apply.
@@ -97,6 +115,7 @@ public record MessageQueuesSettings(
      */
     public record Listener(
             @DefaultValue("auto") Switch enabled,
+            @Nullable String address,
             @DefaultValue("1884") @Min(0) @Max(65_535) int port,
             @DefaultValue("0") @Min(0) @Max(65_535) int wsPort,
             @DefaultValue("false") boolean allowAnonymous,

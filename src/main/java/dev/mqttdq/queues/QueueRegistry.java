@@ -307,7 +307,15 @@ public final class QueueRegistry {
                     name,
                     present == null
                             ? new QueueDefinition(wanted, ids.get(), true)
-                            : new QueueDefinition(fitting(wanted, present.settings(), unfit), present.id(), true));
+                            : new QueueDefinition(
+                                    fitting(
+                                            settings.untyped().contains(name)
+                                                    ? wanted.withTypeOf(present.settings())
+                                                    : wanted,
+                                            present.settings(),
+                                            unfit),
+                                    present.id(),
+                                    true));
         });
         unfit.forEach(conflict -> log.error("{}", conflict));
         conflicts = unfit;

@@ -131,7 +131,9 @@ final class Probe {
             return failed("Messages that " + destination
                     + " acknowledged did not arrive. Check its ACL for the bridge's client IDs, and its log");
         }
-        boolean bridgeSeesRefusals = bridge.protoVer() == ProtocolVersion.V5 && usesAcknowledgements();
+        boolean bridgeSeesRefusals = bridge.protoVer() == ProtocolVersion.V5
+                && usesAcknowledgements()
+                && (!bridge.allowsVersionFallback() || observer.reportsRefusals());
         if (bridgeSeesRefusals || (refusal.isEmpty() && observer.reportsRefusals())) {
             return unverified("it sends nothing to the subscriber. Allow the account to read the topic");
         }

@@ -6,6 +6,7 @@ import dev.mqttdq.config.CanarySettings;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.EngineSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.Notice;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -41,7 +43,15 @@ final class FakeConfiguration implements ConfigurationStates {
                     Duration.ofSeconds(10),
                     new MessageQueuesSettings.AutoCreate(null, null)),
             new MessageQueuesSettings.Listener(
-                    MessageQueuesSettings.Switch.AUTO, 1_884, 0, false, null, Duration.ofHours(1), Map.of(), List.of()),
+                    MessageQueuesSettings.Switch.AUTO,
+                    null,
+                    1_884,
+                    0,
+                    false,
+                    null,
+                    Duration.ofHours(1),
+                    Map.of(),
+                    List.of()),
             null,
             null,
             Map.of());
@@ -81,6 +91,7 @@ final class FakeConfiguration implements ConfigurationStates {
         Configuration configuration = new Configuration(
                 Path.of("/data"),
                 "node-a",
+                Defaults.V1,
                 TestSettings.of(
                         BrokerSettings.class, Map.of("name", "local", "broker", new ServerAddress("localhost", 1883))),
                 new ClusterSettings(false, List.of(), Secret.NONE, Duration.ofSeconds(5), "mqtt-dq"),
@@ -91,6 +102,7 @@ final class FakeConfiguration implements ConfigurationStates {
                 NotifySettings.NOBODY,
                 CanarySettings.OFF,
                 Map.of(),
+                Set.of(),
                 notices);
         Reload.Outcome outcome = problems.isEmpty() ? Reload.Outcome.APPLIED : Reload.Outcome.REJECTED;
         return new ConfigurationState(

@@ -36,7 +36,7 @@ final class Listeners {
     static QueueListener listener(Switch enabled, int port, MeterRegistry meters) {
         return new QueueListener(
                 new NoQueues(),
-                () -> new Listener(enabled, port, 0, false, null, Duration.ZERO, Map.of(), List.of()),
+                () -> new Listener(enabled, null, port, 0, false, null, Duration.ZERO, Map.of(), List.of()),
                 () -> true,
                 new QueueListener.Environment(
                         new DefaultSslBundleRegistry(),

@@ -27,14 +27,11 @@ final class LinkBench {
     private static final int PAYLOAD_BYTES = 256;
     private static final int PHASE_SECONDS = 10;
     private static final String CONFIG = """
-            local { server = "%1$s" }
-            remotes.far { server = "127.0.0.1:%2$d" }
-            bridges {
-              bulk { remote = far, filter_topic = "devices/#", remote_topic = "${topic}"
-                %3$s }
-              alarms { remote = far, filter_topic = "alarm", remote_topic = "${topic}"
-                %4$s }
-            }
+            defaults = %s
+            local.server = "%s"
+            remotes.far.server = "127.0.0.1:%d"
+            bridges.bulk { remote = far, filter_topic = "devices/#", remote_topic = "${topic}"%s }
+            bridges.alarms { remote = far, filter_topic = "alarm", remote_topic = "${topic}"%s }
             """;
 
     private final int kbit;
@@ -54,8 +51,9 @@ final class LinkBench {
                 "| Link | Bridge | Utilization | Alarm latency | Bytes per message |\n|---|---|---:|---:|---:|");
         for (String link : args.length > 0 ? List.of(args) : List.of("64:600", "10000:600", "50000:20")) {
             LinkBench bench = new LinkBench(link);
-            System.out.println(bench.service(false));
-            System.out.println(bench.service(true));
+            System.out.println(bench.service("v1", false));
+            System.out.println(bench.service("v2", false));
+            System.out.println(bench.service("v1", true));
             System.out.println(bench.mosquitto(false));
             System.out.println(bench.mosquitto(true));
         }
@@ -79,7 +77,7 @@ final class LinkBench {
         return broker;
     }
 
-    private String service(boolean tuned) throws Exception {
+    private String service(String defaults, boolean tuned) throws Exception {
         Path data = Files.createTempDirectory("link-bench");
         try (Mosquitto remote = broker(65_535);
                 Mosquitto local = broker(1_000);
@@ -88,10 +86,11 @@ final class LinkBench {
                         // The default; tests turn the optimizing compiler off.
                         .jvmOption("-XX:TieredStopAtLevel=4")
                         .config(CONFIG.formatted(
+                                defaults,
                                 local.address(),
                                 link.port(),
-                                tuned ? "max_inflight = auto, proto_ver = v5" : "",
-                                tuned ? "priority = 9" : ""))
+                                tuned ? ", max_inflight = auto, proto_ver = v5" : "",
+                                tuned ? ", priority = 9" : ""))
                         .start()
                         .awaitReady()) {
             service.status().awaitOk("bulk");
@@ -99,7 +98,11 @@ final class LinkBench {
             // Stored first, so that the machine does not have to store and drain at once.
             operate(service, "pause");
             return measure(
-                    tuned ? "mqtt-dq, auto window, priority, v5" : "mqtt-dq, default", local, remote, link, () -> {
+                    tuned ? "mqtt-dq, auto window, priority, v5" : "mqtt-dq, defaults = " + defaults,
+                    local,
+                    remote,
+                    link,
+                    () -> {
                         service.status().await("bulk", stats -> stats.enqueue() >= backlog());
                         operate(service, "resume");
                     });

@@ -64,6 +64,10 @@ final class ConfigurationDocuments {
                     "retain_handling",
                     "watch_drops"));
 
+    /** The only setting outside a section. */
+    private static final Setting DEFAULTS =
+            Objects.requireNonNull(Settings.ALL.byKey().get(Settings.DEFAULTS));
+
     private static final JsonMapper JSON =
             JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
 
@@ -101,7 +105,9 @@ final class ConfigurationDocuments {
     /** All of them, by name. */
     static Map<String, Section> sections() {
         Map<String, Section> sections = new LinkedHashMap<>();
-        Settings.ALL.byKey().forEach((key, setting) -> {
+        Map<String, Setting> inSections = new LinkedHashMap<>(Settings.ALL.byKey());
+        inSections.remove(Settings.DEFAULTS);
+        inSections.forEach((key, setting) -> {
             sections.computeIfAbsent(Settings.section(key), name -> new Section(name, null, new LinkedHashMap<>()));
             if (setting.form() != Form.VALUE) {
                 int dot = key.lastIndexOf('.');
@@ -114,7 +120,7 @@ final class ConfigurationDocuments {
                         key, new Section(key, setting, new LinkedHashMap<>(items == null ? Map.of() : items.byKey())));
             }
         });
-        Settings.ALL.byKey().forEach((key, setting) -> {
+        inSections.forEach((key, setting) -> {
             if (setting.form() == Form.VALUE) {
                 String section = around(key, sections.keySet());
                 Objects.requireNonNull(sections.get(section))
@@ -254,6 +260,7 @@ final class ConfigurationDocuments {
                 service.isBoolean() ? "java.lang.Boolean" : "java.lang.String",
                 service.defaultText(),
                 service.description())));
+        properties.add(property(Settings.DEFAULTS, "java.lang.String", DEFAULTS.byDefault(), description(DEFAULTS)));
         sections().forEach((name, section) -> {
             if (section.hasItems()) {
                 properties.add(property(
@@ -304,7 +311,7 @@ final class ConfigurationDocuments {
         Map<String, Object> schema = new LinkedHashMap<>();
         schema.put("$schema", "http://json-schema.org/draft-07/schema#");
         schema.put("title", "Configuration file of mqtt-dq");
-        schema.putAll(object(new Section("", null, Map.of())));
+        schema.putAll(object(new Section("", null, Map.of(Settings.DEFAULTS, DEFAULTS))));
         return JSON.writeValueAsString(schema) + "\n";
     }
 

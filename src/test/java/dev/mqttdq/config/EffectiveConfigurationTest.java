@@ -53,14 +53,15 @@ class EffectiveConfigurationTest {
 
         Configuration same = ConfigurationSources.hocon("").loader().load(EffectiveConfiguration.of(configuration));
 
-        assertThat(same).isEqualTo(configuration);
+        assertThat(same.hasSameValues(configuration)).isTrue();
+        assertThat(same.notices()).isEqualTo(configuration.notices());
     }
 
     @Test
     void showsEveryField() {
         Configuration configuration = ConfigurationSources.valid("""
                         renamed_from = x, source = s, exclude_topic = x, strip_prefix = "a/", site = x, proto_ver = v5
-                        priority = 1, max_inflight = auto
+                        priority = 1, max_inflight = auto, proto_fallback = true
                         """, """
                         connections = 1
                         ssl { sni = s, cacertfile = a, certfile = b, keyfile = c, alpn = d }

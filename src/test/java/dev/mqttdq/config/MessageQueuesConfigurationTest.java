@@ -61,7 +61,8 @@ class MessageQueuesConfigurationTest {
                         Duration.ofSeconds(10),
                         new AutoCreate(null, queue("", "#", true))));
         assertThat(queues("").listener())
-                .isEqualTo(new Listener(Switch.AUTO, 1_884, 0, false, null, Duration.ofHours(1), Map.of(), List.of()));
+                .isEqualTo(new Listener(
+                        Switch.AUTO, null, 1_884, 0, false, null, Duration.ofHours(1), Map.of(), List.of()));
         assertThat(queues("").declared()).isEmpty();
         assertThat(queues("queues.declare.a.topic_filter = t").declared())
                 .containsExactly(Map.entry("a", queue("a", "t", true)));
@@ -84,6 +85,7 @@ class MessageQueuesConfigurationTest {
         assertThat(queues.listener())
                 .isEqualTo(new Listener(
                         Switch.OFF,
+                        null,
                         1_885,
                         0,
                         true,

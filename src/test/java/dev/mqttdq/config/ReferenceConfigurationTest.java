@@ -120,6 +120,8 @@ class ReferenceConfigurationTest {
                 """);
 
         assertThat(terse.configuration())
+                .usingRecursiveComparison()
+                .ignoringFields("implied")
                 .isEqualTo(ConfigurationSources.resource("reference.hocon").configuration());
     }
 }

@@ -101,6 +101,18 @@ class HelmChartTest {
     }
 
     @Test
+    void defaultConfigurationUsesV2UnlessBridgesMayBeConfiguredElsewhere() {
+        assertThat((String) at(render(template()), "ConfigMap/mqtt-dq", "data", "bridges.conf"))
+                .startsWith("defaults = v2\n");
+
+        Map<String, Map<String, Object>> existing =
+                render(template().set("application.mqtt-dq.remotes.cloud.server", "cloud:1883"));
+
+        assertThat((String) at(existing, "ConfigMap/mqtt-dq", "data", "bridges.conf"))
+                .startsWith("local {");
+    }
+
+    @Test
     void leavesTimeToOpenALargeBacklog() {
         Object probe = at(
                 statefulSet(template().set("startupTimeoutSeconds", 601)),

@@ -3,6 +3,7 @@ package dev.mqttdq.queues;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.MessageQueuesSettings.AutoCreate;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.assertj.core.api.AbstractThrowableAssert;
@@ -171,6 +173,24 @@ class QueueRegistryTest {
         QueueRegistry again = open(configured(DEFAULTS, queue("a", "t", "max_deliveries", 3)));
 
         assertThat(again.all()).containsExactly(new QueueDefinition(queue("a", "t", "max_deliveries", 3), id, true));
+    }
+
+    @Test
+    void switchingToV2KeepsTheTypeOfAnExistingQueue() {
+        String id = open(configured(DEFAULTS, queue("a", "t", "is_lastvalue", true)))
+                .all()
+                .get(0)
+                .id();
+        MessageQueuesSettings regular =
+                configured(DEFAULTS, queue("a", "t", "is_lastvalue", false, "max_deliveries", 3));
+
+        QueueRegistry switched = open(new MessageQueuesSettings(
+                DEFAULTS, regular.listener(), null, null, regular.declared(), Defaults.V2, Set.of("a")));
+
+        assertThat(switched.all())
+                .containsExactly(
+                        new QueueDefinition(queue("a", "t", "is_lastvalue", true, "max_deliveries", 3), id, true));
+        assertThat(switched.problems()).isEmpty();
     }
 
     @Test
@@ -422,7 +442,7 @@ class QueueRegistryTest {
         Stream.of(declared).forEach(queue -> byName.put(queue.name(), queue));
         return new MessageQueuesSettings(
                 options,
-                new Listener(Switch.AUTO, 1_884, 0, false, null, Duration.ZERO, Map.of(), List.of()),
+                new Listener(Switch.AUTO, null, 1_884, 0, false, null, Duration.ZERO, Map.of(), List.of()),
                 null,
                 null,
                 byName);

@@ -28,6 +28,7 @@ final class Scenario {
     /** A reload chooses these again. */
     static final Map<String, List<Object>> BRIDGE_SETTINGS = new TreeMap<>(Map.ofEntries(
             Map.entry("proto_ver", List.of("v3", "v4", "v5", "v5", "v5")),
+            Map.entry("proto_fallback", List.of(false, true)),
             Map.entry("keepalive_s", List.of(0, 5)),
             Map.entry("pool_size", List.of(1, 2)),
             Map.entry("connect_on_demand", List.of(true)),

@@ -10,6 +10,7 @@ import dev.mqttdq.cluster.ClusterView;
 import dev.mqttdq.cluster.ClusterViews;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.lifecycle.History;
@@ -82,6 +83,13 @@ public class BridgesController {
                 .set("last_reload", reload);
         if (!configuration.warnings().isEmpty()) {
             config.putPOJO("warnings", configuration.warnings());
+        }
+        if (configuration.configuration().defaults() == Defaults.V2) {
+            config.put("defaults", "v2");
+        }
+        List<String> notes = configuration.configuration().notes();
+        if (!notes.isEmpty()) {
+            config.putPOJO("notes", notes);
         }
         ObjectNode overview = PluginApi.object()
                 .set("cluster", PluginApi.cluster(view))

@@ -13,6 +13,7 @@ import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationWriter;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionTester;
 import dev.mqttdq.mqtt.ConnectionTester.Step;
 import dev.mqttdq.mqtt.Network;
@@ -110,8 +111,12 @@ class ConnectionTestController {
                         settings,
                         user.map(BridgeSettings::protoVer).orElse(ProtocolVersion.V5),
                         user.map(BridgeSettings::clientidPrefix).orElse("mqtt-dq-"));
+        SessionSettings tested =
+                user.filter(BridgeSettings::allowsVersionFallback).isPresent()
+                        ? session.with(session.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, true))
+                        : session;
         byte[] payload = "mqtt-dq test message".getBytes(StandardCharsets.UTF_8);
-        return inTurn(() -> ConnectionTester.run(network, session, topic, payload, nanoTime));
+        return inTurn(() -> ConnectionTester.run(network, tested, topic, payload, nanoTime));
     }
 
     /** The active remote with the same exact client ID. Its server may differ, because one broker can have several addresses. */

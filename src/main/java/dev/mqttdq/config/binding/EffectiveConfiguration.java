@@ -4,6 +4,7 @@ import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.config.MessageQueuesSettings.Options;
 import dev.mqttdq.config.ProxyAddress;
@@ -19,8 +20,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A configuration as a plain tree of maps, lists, texts, numbers and booleans, for JSON: every default filled in, the names of the
@@ -32,7 +35,15 @@ public final class EffectiveConfiguration {
     private final Path dataDir;
     private final Map<String, String> variables;
 
+    /** Under v2, the keys to omit: written back, their values would stop following the site and the remote. Null otherwise. */
+    private final @Nullable Set<String> implied;
+
     private EffectiveConfiguration(Path dataDir, Map<String, String> variables) {
+        this(dataDir, variables, null);
+    }
+
+    private EffectiveConfiguration(Path dataDir, Map<String, String> variables, @Nullable Set<String> implied) {
+        this.implied = implied;
         this.dataDir = dataDir;
         this.variables = variables;
     }
@@ -48,8 +59,22 @@ public final class EffectiveConfiguration {
 
     /** {@code {"bridges": …, "remotes": …, "queues": …}}; directories below the data directory are relative to it. */
     public static Map<String, Object> of(Configuration configuration) {
-        Map<String, Object> all = all(configuration, configuration.variables());
+        return sections(configuration, configuration.defaults() == Defaults.V2 ? configuration.implied() : null);
+    }
+
+    /** Like {@link #of(Configuration)}, but with the default values of v2 too. For comparing, not for writing back. */
+    public static Map<String, Object> resolved(Configuration configuration) {
+        return sections(configuration, null);
+    }
+
+    private static Map<String, Object> sections(Configuration configuration, @Nullable Set<String> omitted) {
+        Map<String, Object> all = new EffectiveConfiguration(
+                        configuration.dataDir(), configuration.variables(), omitted)
+                .tree(Settings.ALL, configuration, "");
         Map<String, Object> tree = new LinkedHashMap<>();
+        if (configuration.defaults() == Defaults.V2) {
+            tree.put(Settings.DEFAULTS, SettingType.label(Defaults.V2));
+        }
         List.of("bridges", "remotes", "queues").forEach(key -> tree.put(key, Objects.requireNonNull(all.get(key))));
         return tree;
     }
@@ -102,7 +127,10 @@ public final class EffectiveConfiguration {
                 Object written = written(setting, value, place);
                 // Everybody meets those of the local broker.
                 boolean isQuiet = setting.quiet() && !place.startsWith("local.");
-                if (!isQuiet || !written.toString().equals(setting.byDefault())) {
+                boolean isShown = implied != null && V2Defaults.covers(setting)
+                        ? !implied.contains(place)
+                        : !isQuiet || !written.toString().equals(setting.byDefault());
+                if (isShown) {
                     SettingsTree.put(tree, key, written);
                 }
             }

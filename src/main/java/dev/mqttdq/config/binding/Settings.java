@@ -40,9 +40,20 @@ public final class Settings<R> {
             "limits.max_shard_message_count", "limits.max_message_count",
             "limits.max_shard_message_bytes", "limits.max_message_bytes");
 
+    /** The key of the top-level setting that selects the default values. */
+    public static final String DEFAULTS = "defaults";
+
     /** What records have beside their settings. */
-    private static final Set<String> NO_SETTINGS =
-            Set.of("name", "certificates", "shadowsLocal", "dataDir", "nodeName", "variables", "notices");
+    private static final Set<String> NO_SETTINGS = Set.of(
+            "name",
+            "certificates",
+            "shadowsLocal",
+            "dataDir",
+            "nodeName",
+            "variables",
+            "implied",
+            "untyped",
+            "notices");
 
     public static final Settings<Configuration> ALL = new Settings<>(Configuration.class);
 
@@ -64,7 +75,8 @@ public final class Settings<R> {
         Constructor<R> constructor = Records.constructor(type);
         for (int i = 0; i < components.length; i++) {
             String name = components[i].getName();
-            if (!NO_SETTINGS.contains(name) && !List.of(given).contains(name)) {
+            boolean isInherited = name.equals(DEFAULTS) && type != Configuration.class;
+            if (!NO_SETTINGS.contains(name) && !isInherited && !List.of(given).contains(name)) {
                 Setting setting = Setting.of(components[i], constructor.getParameters()[i]);
                 byComponent.put(name, setting);
                 if (setting.form() != Form.GROUP) {

@@ -1,6 +1,8 @@
 package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.Defaults;
+import dev.mqttdq.config.EngineSettings;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.ProxyAddress;
 import dev.mqttdq.config.ServerAddress;
@@ -10,12 +12,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -48,8 +53,27 @@ public final class SettingsReader {
 
     private @Nullable Object shadowing;
 
-    /** @param environment the variables of the operating system, by name */
-    public SettingsReader(Findings findings, Function<String, @Nullable String> environment, Path dataDir) {
+    /** Read before all other settings. */
+    private Defaults defaults = Defaults.V1;
+
+    private final Set<String> implied = new HashSet<>();
+    private final Set<String> untyped = new HashSet<>();
+    private final Supplier<String> siteId;
+    private boolean sharesSessions;
+
+    /**
+     * @param environment the variables of the operating system, by name
+     * @param siteId called only if a default client ID needs it
+     * @param sharesSessions true if instances share their subscriptions, whatever the cluster and engine settings say
+     */
+    public SettingsReader(
+            Findings findings,
+            Function<String, @Nullable String> environment,
+            Path dataDir,
+            Supplier<String> siteId,
+            boolean sharesSessions) {
+        this.sharesSessions = sharesSessions;
+        this.siteId = siteId;
         this.findings = findings;
         this.environment = environment;
         this.dataDir = dataDir;
@@ -57,13 +81,14 @@ public final class SettingsReader {
 
     /** For settings from elsewhere than the configuration: every text stands for itself. */
     public SettingsReader(Findings findings) {
-        this(findings, name -> "${" + name + "}", Path.of(""));
+        this(findings, name -> "${" + name + "}", Path.of(""), () -> "", false);
     }
 
     /** The same for queues that are made beside these. */
     public SettingsReader(Findings findings, MessageQueuesSettings configured) {
         this(findings);
         publisherIsTold = configured.fromProperty() != null;
+        defaults = configured.defaults();
     }
 
     /** The texts that named variables, by their keys: all of them when everything is read. */
@@ -84,8 +109,8 @@ public final class SettingsReader {
         publisherIsTold |= !tree.getOrDefault("queues.from_property", "").equals("");
         String name = String.valueOf(given.get("name"));
         settings.byKey().forEach((key, setting) -> {
-            Object raw = tree.get(key);
             String place = SettingsTree.dotted(path, key);
+            Object raw = V2Defaults.covers(setting) ? writtenOrImplied(setting, tree, values, place) : tree.get(key);
             Object value = switch (setting.form()) {
                 case ITEMS -> items(setting, SettingsTree.map(raw), place);
                 case LIST -> list(setting, raw, place);
@@ -94,12 +119,39 @@ public final class SettingsReader {
             };
             boolean isBroker = setting.component().getType() == BrokerSettings.class;
             values.put(key, isBroker ? broker(Objects.requireNonNull(value), place, path) : value);
+            sharesSessions |= (place.equals("cluster.enabled") && Boolean.TRUE.equals(value))
+                    || (place.equals("engine.type") && value != EngineSettings.DISK.type());
+            if (value instanceof Defaults chosen) {
+                defaults = chosen;
+            }
             if (place.equals(REMOTES)) {
                 brokers.putAll(SettingsTree.map(value));
                 shadowing = brokers.put(BrokerSettings.LOCAL, BROKER.create(BrokerSettings.LOCAL, values));
             }
         });
+        // Components that are derived while reading. The record is the whole configuration, or its queues section.
+        values.put("implied", Set.copyOf(implied));
+        for (String section : List.of("", "queues.")) {
+            values.putIfAbsent(section + "untyped", Set.copyOf(untyped));
+            values.putIfAbsent(section + Settings.DEFAULTS, defaults);
+        }
         return settings.create("", values);
+    }
+
+    /** Null selects the default of v1. */
+    private @Nullable Object writtenOrImplied(
+            Setting setting, Map<String, Object> tree, Map<String, Object> values, String place) {
+        Object raw = tree.get(setting.key());
+        if (raw != null && !raw.equals("")) {
+            return raw;
+        }
+        implied.add(place);
+        String byDefault =
+                defaults == Defaults.V2 ? V2Defaults.of(setting, tree, values, siteId, sharesSessions) : null;
+        if (setting.key().equals("is_lastvalue") && "false".equals(byDefault)) {
+            untyped.add(String.valueOf(values.get("name")));
+        }
+        return byDefault == null ? raw : byDefault;
     }
 
     private List<Object> list(Setting setting, @Nullable Object raw, String path) {
@@ -142,17 +194,23 @@ public final class SettingsReader {
     }
 
     /**
-     * Whether queues are made for a subscription: as it is said, else where any setting of theirs is there, and last-value queues
-     * anyway. What only a subscription can tell has something in its place.
+     * Whether queues are made for a subscription: as it is said, else where any setting of theirs is there, and else those of
+     * the default type. What only a subscription can tell has something in its place.
      */
-    private static Object option(Setting setting, Map<String, Object> tree, Map<String, Object> values) {
+    private Object option(Setting setting, Map<String, Object> tree, Map<String, Object> values) {
         String group = setting.key() + ".";
         boolean lastValue = setting.component().getName().equals("lastValue");
         values.putAll(Map.of(
                 group + "name", "", group + "topicFilter", new TopicFilter("#"), group + "lastValue", lastValue));
         Object itself = tree.getOrDefault(setting.key(), "");
         boolean isThere = tree.keySet().stream().anyMatch(key -> key.startsWith(setting.key()));
-        return itself.equals("") ? isThere || lastValue : itself;
+        if (tree.keySet().stream().noneMatch(key -> key.contains("auto_create"))) {
+            implied.add("queues.auto_create");
+        }
+        boolean isDefaultType = defaults == Defaults.V1
+                ? lastValue
+                : !lastValue && tree.keySet().stream().noneMatch(key -> key.contains("auto_create.lastvalue"));
+        return itself.equals("") ? isThere || isDefaultType : itself;
     }
 
     private @Nullable Object value(Setting setting, @Nullable Object raw, String key, String item) {

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.binding;
 
+import dev.mqttdq.config.Defaults;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -90,16 +91,23 @@ public final class Spellings {
 
     /** Returns the wanted settings, spelled as in the present ones wherever both mean the same. Defaults are neither added nor removed. */
     public static Map<String, Object> retain(
-            Settings<?> settings, Map<String, Object> present, Map<String, Object> wanted) {
+            Settings<?> settings, Map<String, Object> present, Map<String, Object> wanted, Defaults defaults) {
         Map<String, Object> result = new LinkedHashMap<>(wanted);
         settings.byKey().forEach((key, setting) -> {
             Object before = present.get(key);
             Settings<?> item = setting.below();
             if (item != null && setting.form() == Setting.Form.ITEMS && wanted.containsKey(key)) {
                 Map<String, Object> items = new LinkedHashMap<>(SettingsTree.map(wanted.get(key)));
-                items.replaceAll((name, values) ->
-                        retain(item, SettingsTree.map(SettingsTree.map(before).get(name)), SettingsTree.map(values)));
+                items.replaceAll((name, values) -> retain(
+                        item,
+                        SettingsTree.map(SettingsTree.map(before).get(name)),
+                        SettingsTree.map(values),
+                        defaults));
                 result.put(key, items);
+            } else if (defaults == Defaults.V2 && V2Defaults.covers(setting)) {
+                // Its annotated default does not apply, so writing or omitting that value is a change.
+                result.computeIfPresent(
+                        key, (same, value) -> before != null && meanTheSame(setting, before, value) ? before : value);
             } else if (before != null
                     && setting.form() == Setting.Form.VALUE
                     && meanTheSame(setting, before, wanted.getOrDefault(key, setting.byDefault()))) {

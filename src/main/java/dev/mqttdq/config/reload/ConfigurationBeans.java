@@ -21,7 +21,7 @@ public class ConfigurationBeans {
 
     @Bean
     ConfigurationLoader configurationLoader(ConfigurableEnvironment environment) {
-        return new ConfigurationLoader(environment, SecretFiles.ofProcess());
+        return ConfigurationLoader.ofService(environment, SecretFiles.ofProcess());
     }
 
     @Bean

@@ -44,6 +44,8 @@ public final class ConfigurationLoader {
     private final Optional<ConfigMapVersions> versions;
     private final Path dataDir;
     private final String nodeName;
+    private final SiteId siteId;
+    private volatile boolean keepSharedSessions;
 
     /**
      * Reads where the file and the data directory are, and the name of this instance, once and for all.
@@ -51,11 +53,23 @@ public final class ConfigurationLoader {
      * @param variables the variables of the operating system, by name
      */
     public ConfigurationLoader(ConfigurableEnvironment environment, Function<String, @Nullable String> variables) {
+        this(environment, variables, false);
+    }
+
+    /** The running service's loader, which also stores the site ID in the data directory. */
+    public static ConfigurationLoader ofService(
+            ConfigurableEnvironment environment, Function<String, @Nullable String> variables) {
+        return new ConfigurationLoader(environment, variables, true);
+    }
+
+    private ConfigurationLoader(
+            ConfigurableEnvironment environment, Function<String, @Nullable String> variables, boolean isService) {
         this.environment = environment;
         this.configMaps = new ConfigMaps(environment);
         this.variables = variables;
         this.configFile = property(environment, "config-file").map(file -> new ConfigFile(absolute(file)));
         this.dataDir = absolute(property(environment, "data-dir").orElse("./data"));
+        this.siteId = new SiteId(dataDir, isService);
         this.nodeName = property(environment, "node-name").orElseGet(ConfigurationLoader::hostName);
         this.versions = configFile
                 .filter(file -> environment.containsProperty(ConfigMapVersions.NAME))
@@ -69,6 +83,11 @@ public final class ConfigurationLoader {
      */
     public static Configuration ofFile(Path file, Function<String, @Nullable String> variables) {
         return new ConfigurationLoader(new AbstractEnvironment() {}, variables).load(new ConfigFile(file).tree());
+    }
+
+    /** While set, default client IDs for subscribing stay those of a cluster, even if the sources disable cluster mode. */
+    void keepSharedSessions(boolean keep) {
+        keepSharedSessions = keep;
     }
 
     /** Present if the file is a key of the service's ConfigMap. */
@@ -124,7 +143,8 @@ public final class ConfigurationLoader {
         Map<String, Object> ofFile = SettingsTree.of(Settings.OF_FILE, tree, findings);
         configMaps.check();
         Map<String, Object> all = new SpringSettings(sources).over(ofFile, findings);
-        SettingsReader reader = new SettingsReader(findings, variables, dataDir);
+        SettingsReader reader =
+                new SettingsReader(findings, variables, dataDir, () -> siteId.get(findings), keepSharedSessions);
         Configuration configuration = reader.read(
                 Settings.ALL,
                 all,

@@ -93,6 +93,7 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
         String source = loader.configFile().map(file -> file.path().toString()).orElse("environment");
         state = new ConfigurationState(loaded, 1, source, now, first);
         loaded.notices().forEach(Notice::log);
+        loaded.notes().forEach(note -> log.info("Note: {}", note));
         note(whole);
         if (loader.configFile().isPresent()) {
             Future<?> unused = thread.scheduleWithFixedDelay(
@@ -235,9 +236,17 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
         Instant now = clock.instant();
         try {
             boolean whole = loader.isComplete();
+            loader.keepSharedSessions(holdClusterMode && current().cluster().enabled());
             Configuration loaded = withRunningEngine(withHeldClusterMode(read()));
-            Reload reload =
-                    loaded.equals(current()) ? ended(now, Reload.Outcome.UNCHANGED, List.of()) : apply(loaded, now);
+            Reload reload;
+            if (loaded.hasSameValues(current())
+                    && loaded.notices().equals(current().notices())) {
+                // Writing out a default value changes no setting, but it removes a note.
+                state = loaded.equals(current()) ? state : state.with(loaded);
+                reload = ended(now, Reload.Outcome.UNCHANGED, List.of());
+            } else {
+                reload = apply(loaded, now);
+            }
             note(whole);
             return reload;
         } catch (InvalidConfigurationException e) {
@@ -260,6 +269,7 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
         state = state.next(loaded, new Reload(now, Reload.Outcome.APPLIED, List.of()));
         log.info("configuration generation {}: {}", state.generation(), diff);
         loaded.notices().forEach(Notice::log);
+        loaded.notes().forEach(note -> log.info("Note: {}", note));
         List<Problem> failures = new ArrayList<>();
         for (ConfigurationListener listener : listeners) {
             try {

@@ -149,7 +149,11 @@ public final class ConfigurationWriter {
     public Map<String, List<Object>> differences(String text) {
         Map<String, List<Object>> differences = new TreeMap<>();
         Configuration then = candidateOf(text);
-        compare("", EffectiveConfiguration.of(service.current()), EffectiveConfiguration.of(then), differences);
+        compare(
+                "",
+                EffectiveConfiguration.resolved(service.current()),
+                EffectiveConfiguration.resolved(then),
+                differences);
         return differences;
     }
 
@@ -251,15 +255,14 @@ public final class ConfigurationWriter {
         try {
             Map<String, Object> present =
                     SettingsTree.of(Settings.OF_FILE, ConfigFileFormats.parse(name(), original), new Findings());
-            Map<String, Object> tree =
-                    SettingsTree.nested(Settings.OF_FILE, Spellings.retain(Settings.OF_FILE, present, wanted));
+            Configuration expected = loader.load(wanted);
+            Map<String, Object> tree = SettingsTree.nested(
+                    Settings.OF_FILE, Spellings.retain(Settings.OF_FILE, present, wanted, expected.defaults()));
             // The second pass restores values that the first one changed through a substitution.
             return HoconEditor.edit(original, tree)
                     .flatMap(result -> HoconEditor.edit(result, tree))
                     .filter(result -> !ConfigFileFormats.parse(name(), result).isEmpty()
-                            && load(result)
-                                    .with(List.of())
-                                    .equals(loader.load(wanted).with(List.of())));
+                            && load(result).hasSameValues(expected));
         } catch (InvalidConfigurationException e) {
             log.debug("Cannot edit the configuration file in place; rewriting it", e);
             return Optional.empty();

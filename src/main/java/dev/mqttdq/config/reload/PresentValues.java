@@ -38,12 +38,12 @@ final class PresentValues {
     }
 
     /**
-     * Completes it in place; {@code local}, {@code queues} and {@code notify} are taken from the file where they are missing altogether.
+     * Completes it in place. Top-level keys other than {@code bridges} and {@code remotes} are taken from the file if they are absent.
      *
      * @throws InvalidConfigurationException if a mask stands where there is no secret
      */
     void complete(Map<String, Object> wanted) {
-        for (String section : List.of("local", "queues", "notify", "canary")) {
+        for (String section : List.of(Settings.DEFAULTS, "local", "queues", "notify", "canary")) {
             if (wanted.keySet().stream().noneMatch(key -> Settings.section(key).equals(section))) {
                 file.forEach((key, value) -> {
                     if (Settings.section(key).equals(section)) {

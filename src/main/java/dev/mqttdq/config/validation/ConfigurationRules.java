@@ -4,6 +4,7 @@ import dev.mqttdq.config.AccessSettings;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.MemoryBudget;
 import dev.mqttdq.config.MessageQueuesSettings;
 import dev.mqttdq.config.MessageQueuesSettings.AutoCreate;
@@ -86,6 +87,12 @@ public final class ConfigurationRules {
                             + bridge.remote().key()
                             + ".connections or .clientid), which fix the number of connections");
         }
+        if (bridge.allowsVersionFallback() && bridge.remote().connections() > 0) {
+            findings.refuse(
+                    path + ".proto_fallback",
+                    true,
+                    "must be false with shared connections (" + bridge.remote().key() + ".connections or .clientid)");
+        }
         if (bridge.restoreRetained() && configuration.cluster().enabled()) {
             findings.refuse(
                     path + ".restore_retained",
@@ -144,6 +151,16 @@ public final class ConfigurationRules {
             findings.warn(source.key()
                     + ".clientid_prefix is the default: sites with the same prefix and cluster.share_group split the messages of "
                     + path + " between them; give each site its own prefix");
+        }
+        if (configuration.defaults() == Defaults.V2
+                && configuration.engine().isShared()
+                && !configuration.cluster().enabled()
+                && !source.isLocal()
+                && source.link().clientid() == null
+                && source.hasDefaultClientIdPrefix()) {
+            findings.warn(
+                    source.key()
+                            + ".clientid_prefix is the same at every site, because Kafka instances share no site ID; give each site its own prefix");
         }
         checkReceiving(source);
     }

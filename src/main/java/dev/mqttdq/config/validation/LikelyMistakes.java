@@ -3,6 +3,7 @@ package dev.mqttdq.config.validation;
 import dev.mqttdq.config.BridgeSettings;
 import dev.mqttdq.config.BrokerSettings;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.Defaults;
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.config.SslSettings;
 import dev.mqttdq.config.VariableReference;
@@ -54,7 +55,9 @@ public final class LikelyMistakes {
             warnOfFilters(path + ".filter_topic", bridge.filterTopic().all(), findings);
             warnOfFilters(path + ".exclude_topic", bridge.excluded().all(), findings);
             warnOfRemoteTopic(path + ".remote_topic", bridge, findings);
-            warnOfSettingsOnRemote(configuration, bridge, findings);
+            if (configuration.defaults() == Defaults.V1) {
+                warnOfSettingsOnRemote(configuration, bridge, findings);
+            }
         }
         configuration
                 .queues()

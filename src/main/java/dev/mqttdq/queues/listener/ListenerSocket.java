@@ -79,6 +79,7 @@ final class ListenerSocket {
 
     private Channel bind(int port, boolean webSocket) throws IOException {
         int most = context.limits().unsentBytes();
+        String address = settings.address();
         ChannelFuture bound = new ServerBootstrap()
                 .group(loops)
                 .channel(NioServerSocketChannel.class)
@@ -95,7 +96,7 @@ final class ListenerSocket {
                         accepted(channel, webSocket);
                     }
                 })
-                .bind(port)
+                .bind(address == null ? new InetSocketAddress(port) : new InetSocketAddress(address, port))
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
             // Also the other port.
@@ -147,6 +148,7 @@ final class ListenerSocket {
     /** Whether other settings want the same port in the same way. */
     boolean isFor(Listener wanted) {
         return settings.port() == wanted.port()
+                && Objects.equals(settings.address(), wanted.address())
                 && settings.wsPort() == wanted.wsPort()
                 && Objects.equals(settings.sslBundle(), wanted.sslBundle());
     }

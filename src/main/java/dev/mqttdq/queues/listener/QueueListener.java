@@ -184,7 +184,10 @@ public final class QueueListener implements SmartLifecycle {
             problem = null;
             log.info("Queue listener: listening on port {}{}", wanted.port(), tls == null ? "" : " with TLS");
         } catch (IOException e) {
-            cannotOpen("cannot listen on port " + wanted.port() + ": " + reason(e), running);
+            cannotOpen(
+                    "cannot listen on port " + wanted.port()
+                            + (wanted.address() == null ? "" : " of " + wanted.address()) + ": " + reason(e),
+                    running);
         } catch (NoSuchSslBundleException | IllegalStateException e) {
             // What bundles throw when their files are not what they should be.
             cannotOpen("cannot use SSL bundle " + wanted.sslBundle() + ": " + reason(e), running);

@@ -84,7 +84,8 @@ class AccessTest {
 
     private static Access access(List<Rule> rules) {
         return new Access(
-                new Listener(Switch.ON, 0, 0, false, null, Duration.ZERO, Map.of(), rules), new Secret("among us"));
+                new Listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), rules),
+                new Secret("among us"));
     }
 
     private static Rule allow(@Nullable String username, String... topics) {

@@ -30,7 +30,8 @@ import org.springframework.security.crypto.factory.PasswordEncoderFactories;
 class DeliveryWindowTest {
 
     private static final Access NOBODY = new Access(
-            new Listener(Switch.ON, 0, 0, false, null, Duration.ZERO, Map.of(), List.of()), new Secret("among us"));
+            new Listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), List.of()),
+            new Secret("among us"));
 
     private final FakeQueues queues = new FakeQueues();
     private final Network network = new Network();

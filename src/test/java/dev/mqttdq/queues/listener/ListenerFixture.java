@@ -83,6 +83,7 @@ final class ListenerFixture implements TestBroker {
         users.put("other", ENCODED);
         return new Listener(
                 Switch.ON,
+                null,
                 port,
                 Ports.free(),
                 true,
@@ -125,6 +126,7 @@ final class ListenerFixture implements TestBroker {
     static Listener withRules(Listener settings, Rule... rules) {
         return new Listener(
                 settings.enabled(),
+                null,
                 settings.port(),
                 settings.wsPort(),
                 settings.allowAnonymous(),
@@ -137,6 +139,7 @@ final class ListenerFixture implements TestBroker {
     static Listener withUsers(Listener settings, boolean anonymous, Map<String, Secret> users) {
         return new Listener(
                 settings.enabled(),
+                null,
                 settings.port(),
                 settings.wsPort(),
                 anonymous,
@@ -149,6 +152,7 @@ final class ListenerFixture implements TestBroker {
     static Listener at(Listener settings, Switch enabled, int port, @Nullable String bundle) {
         return new Listener(
                 enabled,
+                null,
                 port,
                 settings.wsPort(),
                 settings.allowAnonymous(),

@@ -1,0 +1,124 @@
+package dev.mqttdq.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.RequiresPrograms;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.TcpProxy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@RequiresPrograms("mosquitto")
+class DefaultsIT {
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void fiveLinesReportAnAclDenial() throws IOException {
+        try (Mosquitto local = Mosquitto.started();
+                Mosquitto remote =
+                        Mosquitto.builder().acl("topic readwrite allowed/#").build()) {
+            remote.start();
+            write("""
+                    defaults = v2
+                    local.server = "%s"
+                    remotes.cloud.server = "%s"
+                    bridges.up { remote = cloud, filter_topic = "devices/#",
+                      remote_topic = "${topic}" }
+                    """.formatted(local.address(), remote.address()));
+            try (ServiceProcess service = start()) {
+                service.status().awaitOk("up");
+
+                Publisher.publishAll(local, 100, 1, "devices/a");
+
+                assertThat(service.status()
+                                .await(
+                                        "up",
+                                        stats -> String.valueOf(stats.reason()).matches("(?is).*not authorized.*"))
+                                .publish())
+                        .isZero();
+            }
+        }
+    }
+
+    /** The remote is unreachable during the switch, so both the disk and the old session at the remote hold messages. */
+    @Test
+    void switchingToV2KeepsBacklogsSessionsAndQueueTypes() throws IOException {
+        try (Mosquitto local = Mosquitto.started();
+                Mosquitto remote = Mosquitto.started();
+                TcpProxy link = TcpProxy.to(remote);
+                Subscriber readings = Subscriber.to(remote, "devices/#");
+                Subscriber commands = Subscriber.to(local, "commands/#")) {
+            String v1 = """
+                    local.server = "%s"
+                    remotes.cloud { server = "%s", max_reconnect_delay_s = 1 }
+                    bridges.up { remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
+                    bridges.down { source = cloud, remote = local, filter_topic = "commands/#", remote_topic = "${topic}" }
+                    queues.listener.enabled = false
+                    queues.declare.state.topic_filter = "state/#"
+                    """.formatted(local.address(), link.address());
+            write(v1);
+            try (ServiceProcess service = start()) {
+                service.status().awaitOk("up");
+                service.status().awaitOk("down");
+                service.queues().awaitConnected("state");
+                assertThat(service.json("/bridges").toString()).contains("bridges.up.proto_ver defaults to v4");
+                link.refuse();
+                Publisher.publishAll(local, 50, 1, "devices/before", "state/a");
+                Publisher.publishAll(remote, 50, 1, "commands/before");
+                service.status().await("up", stats -> stats.enqueue() == 50);
+
+                write("defaults = v2\n" + v1 + "queues.declare.jobs.topic_filter = \"jobs/#\"\n");
+                Publisher.publishAll(local, 50, 1, "devices/during");
+                await().until(() -> service.queues().exists("jobs"));
+                link.accept();
+
+                readings.awaitDistinct(100);
+                commands.awaitDistinct(50);
+                await().until(() -> remote.log().matches("(?s).* as dq-[0-9a-f]{8}-cloud\\.down .*"));
+                service.status().awaitOk("down");
+                Publisher.publishAll(remote, 50, 1, "commands/after");
+                commands.awaitDistinct(100);
+                assertQueueTypes(service);
+            }
+            try (ServiceProcess restarted = start()) {
+                assertQueueTypes(restarted);
+            }
+        }
+    }
+
+    private static void assertQueueTypes(ServiceProcess service) {
+        assertThat(isLastValue(service, "state")).isTrue();
+        assertThat(isLastValue(service, "jobs")).isFalse();
+        service.queues().await("state", counts -> counts.messages() == 1);
+    }
+
+    private static boolean isLastValue(ServiceProcess service, String queue) {
+        return ServiceProcess.parse(service.queues().send("GET", "/queue/" + queue, ""))
+                .required("is_lastvalue")
+                .booleanValue();
+    }
+
+    private void write(String config) throws IOException {
+        Path written = Files.writeString(directory.resolve("next.conf"), config);
+        Files.move(written, directory.resolve("bridges.conf"), StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private ServiceProcess start() {
+        return ServiceProcess.builder("defaults", directory.resolve("data"))
+                .property(
+                        "mqtt-dq.config-file", directory.resolve("bridges.conf").toString())
+                .inside()
+                .start()
+                .awaitReady();
+    }
+}
