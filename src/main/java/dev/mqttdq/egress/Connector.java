@@ -106,6 +106,7 @@ final class Connector implements SessionListener<PublishingConnection> {
         ConnectionOptions options = ConnectionOptions.DEFAULT
                 .with(ConnectionOptions.Feature.SHARE_CLIENT_ID, sharing)
                 .withMinBytesPerSecond(sender.minBytesPerSecond())
+                .with(ConnectionOptions.Feature.VERSION_FALLBACK, settings.allowsVersionFallback())
                 .with(
                         ConnectionOptions.Feature.TOPIC_ALIASES,
                         settings.remote().link().topicAliases());

@@ -67,7 +67,8 @@ sealed interface Outgoing {
         if (settings.site() != null) {
             properties = Hops.through(settings.site(), properties);
         }
-        boolean v5 = settings.protoVer() == ProtocolVersion.V5;
+        boolean v5 =
+                settings.protoVer() == ProtocolVersion.V5 && limits.features().version() == ProtocolVersion.V5;
         Qos wanted = settings.remoteQos().apply(message.qos());
         Qos qos = wanted.atMost(limits.maximumQos());
         boolean retained = settings.remoteRetain().apply(message.retain());

@@ -40,7 +40,10 @@ final class SessionResumption {
     }
 
     private final boolean enabled;
-    private final boolean v5;
+    private final boolean mayFallBack;
+    /** Whether the next connection is expected to use MQTT 5. */
+    private boolean v5;
+
     private final RandomGenerator random;
     private Step next = Step.CLEAN_START;
     /** The step of the current attempt, which differs from {@link #next} after {@link #abandon}. */
@@ -59,6 +62,7 @@ final class SessionResumption {
     SessionResumption(BridgeSettings settings, RandomGenerator random) {
         this.random = random;
         enabled = settings.remoteSession() == BridgeSettings.RemoteSession.PERSISTENT;
+        mayFallBack = settings.allowsVersionFallback();
         v5 = settings.protoVer() == ProtocolVersion.V5;
     }
 
@@ -84,7 +88,12 @@ final class SessionResumption {
                 && connack.withoutSession().equals(sessionLimits);
         sessionServer = server;
         sessionLimits = connack.withoutSession();
-        next = enabled && !v5 && requested == Step.CLEAN_START ? Step.CREATE : Step.CLEAN_START;
+        boolean expectedV5 = v5;
+        if (mayFallBack) {
+            v5 = connack.features().version() == ProtocolVersion.V5;
+        }
+        // A clean start creates a persistent session only if it was both requested for MQTT 5 and sent with it.
+        next = enabled && !(expectedV5 && v5) && requested == Step.CLEAN_START ? Step.CREATE : Step.CLEAN_START;
         if (requested == Step.RESUME && connack.sessionPresent()) {
             return resumable ? Action.RESUME : Action.RECONNECT;
         }

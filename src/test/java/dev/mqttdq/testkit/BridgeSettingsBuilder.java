@@ -39,6 +39,7 @@ public final class BridgeSettingsBuilder {
     private int connections = 1;
     private int sharedConnections;
     private boolean connectOnDemand;
+    private boolean protoFallback;
     private int partitions = 1;
     private String remoteTopic = TopicTemplate.PLACEHOLDER;
     private QosRule remoteQos = QosRule.KEEP;
@@ -180,6 +181,11 @@ public final class BridgeSettingsBuilder {
         return this;
     }
 
+    public BridgeSettingsBuilder protoFallback() {
+        protoFallback = true;
+        return this;
+    }
+
     public BridgeSettingsBuilder persistentSession() {
         session = BridgeSettings.RemoteSession.PERSISTENT;
         return this;
@@ -202,6 +208,7 @@ public final class BridgeSettingsBuilder {
                 BridgeSettings.class,
                 Map.ofEntries(
                         Map.entry("name", name),
+                        Map.entry("protoFallback", protoFallback),
                         Map.entry("connectOnDemand", connectOnDemand),
                         Map.entry("remote", remote()),
                         Map.entry("protoVer", version),
