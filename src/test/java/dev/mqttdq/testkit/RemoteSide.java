@@ -135,7 +135,7 @@ public final class RemoteSide implements AutoCloseable {
                 true));
     }
 
-    private static DirectChannel outbound() {
+    public static DirectChannel outbound() {
         RemotePublisher publisher = new RemotePublisher();
         publisher.setBeanFactory(new DefaultListableBeanFactory());
         publisher.setAdviceChain(List.of(new RetryAdvice()));

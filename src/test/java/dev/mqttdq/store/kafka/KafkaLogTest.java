@@ -238,6 +238,30 @@ class KafkaLogTest {
     }
 
     @Test
+    void aFormerOwnerReadsNothingEvenFromMemory() {
+        append(2, 100);
+        finish();
+        read(log, 0);
+
+        partition.owned = false;
+
+        assertThatThrownBy(() -> log.read(1)).hasMessageContaining("another instance");
+    }
+
+    @Test
+    void recordsThatANewOwnerTrimsDuringAReadAreNotReportedAsLost() {
+        for (int i = 0; i < 3; i++) {
+            append(10, 30_000);
+            finish();
+        }
+
+        partition.trim(3);
+        partition.afterRead = () -> partition.owned = false;
+
+        assertThatThrownBy(() -> log.read(0)).hasMessageContaining("another instance");
+    }
+
+    @Test
     void aNewerFormatIsRefused() {
         partition.add(new byte[] {2, 'G', 3}, new byte[0]);
         assertThatThrownBy(() -> open(partition))

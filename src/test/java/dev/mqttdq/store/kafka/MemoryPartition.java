@@ -1,5 +1,6 @@
 package dev.mqttdq.store.kafka;
 
+import dev.mqttdq.store.StorageException;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,8 @@ final class MemoryPartition implements EntryLog {
     private long start;
     private long end;
     long bytesRead;
+    boolean owned = true;
+    Runnable afterRead = () -> {};
 
     MemoryPartition(Executor results) {
         this.results = results;
@@ -63,6 +66,7 @@ final class MemoryPartition implements EntryLog {
             bytesRead += record.value().length;
             Optional.ofNullable(assembler.add(record)).ifPresent(reader);
         }
+        afterRead.run();
     }
 
     @Override
@@ -78,7 +82,11 @@ final class MemoryPartition implements EntryLog {
     }
 
     @Override
-    public void requireOwned() {}
+    public void requireOwned() {
+        if (!owned) {
+            throw new StorageException(StorageException.Kind.LOCKED, "another instance owns the partition");
+        }
+    }
 
     @Override
     public void close(long storedBytes) {}

@@ -1,0 +1,223 @@
+package dev.mqttdq.egress;
+
+import static dev.mqttdq.simulation.SimulatedRemote.LATENCY;
+import static dev.mqttdq.simulation.SimulatedRemote.bridge;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.config.BrokerSettings;
+import dev.mqttdq.config.ProtocolVersion;
+import dev.mqttdq.egress.flow.RemoteLinks;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.Will;
+import dev.mqttdq.simulation.SimulatedRemote;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.Settlement;
+import dev.mqttdq.testkit.BridgeSettingsBuilder;
+import dev.mqttdq.testkit.MemoryQueue;
+import dev.mqttdq.testkit.RemoteSide;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Real connectors and MQTT connections against a model broker, in virtual time. */
+class ConnectorTest {
+
+    private final SimulatedRemote remote = new SimulatedRemote();
+    private final MemoryQueue queue = new MemoryQueue();
+
+    @AfterEach
+    void close() {
+        remote.close();
+    }
+
+    @Test
+    void qos1OfOneBridgeIsNotLostWhileAnotherFillsTheQos2QuotaOfASharedConnection() {
+        MemoryQueue other = new MemoryQueue();
+        connect(bridge().version(ProtocolVersion.V4).sharedConnections(1), queue);
+        connect(bridge().version(ProtocolVersion.V4).sharedConnections(1).name("other"), other);
+
+        append(other, 20, Qos.EXACTLY_ONCE, 10);
+        remote.runFor(LATENCY.dividedBy(2));
+        append(queue, 5, Qos.AT_LEAST_ONCE, 10);
+
+        remote.runUntil(
+                "all is settled", () -> queue.settled().size() + other.settled().size() == 25);
+        assertThat(remote.deliveries()).containsOnly(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V4", "V5"})
+    void aResumedSessionDeliversExactlyOnce(ProtocolVersion version) {
+        interruptBeforeRelease(bridge().version(version), 10);
+
+        assertThat(deliveriesAfterRepair()).containsExactly(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V4", "V5"})
+    void aSessionThatAnotherClientReplacedIsNotResumed(ProtocolVersion version) {
+        interruptBeforeRelease(bridge().version(version), 10);
+
+        remote.replaceSessions("connector-");
+
+        assertThat(deliveriesAfterRepair()).containsExactly(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V4", "V5"})
+    void theEmptySessionOfAnUnansweredAttemptIsNotResumed(ProtocolVersion version) {
+        interruptBeforeRelease(bridge().version(version), 10);
+        remote.restart();
+
+        remote.dropResponses();
+        int attempts = remote.connectionAttempts();
+        remote.runUntil("it connects again", () -> remote.connectionAttempts() > attempts);
+        remote.runFor(LATENCY.multipliedBy(3));
+
+        assertThat(deliveriesAfterRepair()).containsExactly(1);
+    }
+
+    @Test
+    void aSuspendedSessionReturnsMemoryThatOthersNeed() {
+        // With this many partitions, the message exceeds the share of one, and needs a loan.
+        interruptBeforeRelease(bridge().partitions(1_024), 100_000);
+        AtomicBoolean granted = new AtomicBoolean();
+
+        assertThat(remote.network().held().borrow(Long.MAX_VALUE / 2, () -> granted.set(true)))
+                .isFalse();
+
+        remote.runUntil("the other loan is granted", granted::get);
+    }
+
+    @Test
+    void aPauseDuringAnOutageLetsAnOperatorDeleteTheMessagesOfASuspendedSession() {
+        ConnectorPool pool = interruptBeforeRelease(bridge(), 10);
+
+        pool.pause(true);
+        remote.runFor(Duration.ofSeconds(1));
+
+        assertThat(pool.snapshots().get(0).inflight()).isZero();
+        assertThat(queue.delete(List.of(0L)).join()).isOne();
+        remote.repairLink();
+        pool.pause(false);
+        remote.runUntil("it has reconnected", pool::isConnected);
+        remote.runFor(Duration.ofSeconds(10));
+        assertThat(remote.deliveries()).containsExactly(0);
+    }
+
+    @Test
+    void qos0OverALinkThatDiedSilentlyIsSentAgain() {
+        connect(bridge(), queue);
+        remote.dropEverything();
+
+        append(queue, 3, Qos.AT_MOST_ONCE, 10);
+        remote.runFor(Duration.ofSeconds(5));
+
+        assertThat(deliveriesAfterRepair()).containsExactly(1, 1, 1);
+    }
+
+    @Test
+    void aReconnectOfOurOwnDoesNotEndTheSearchForAPoisonMessage() {
+        BridgeSettingsBuilder settings = bridge().link(Map.of("clientid", "device"));
+        BrokerSettings device = settings.build(Path.of("")).remote();
+        ConnectorPool pool = connect(settings, queue);
+        queue.append(remote.poison("poison"));
+        remote.runUntil("the search has begun", () -> cause(pool) == Problem.Cause.POISON_SUSPECTED);
+
+        // Changing the will replaces the shared connection: first during an attempt, then after its CONNACK.
+        int attempts = remote.connectionAttempts();
+        remote.runUntil("it connects again", () -> remote.connectionAttempts() > attempts);
+        remote.network().setSharedWill(device, new Will("first", new byte[0]));
+        remote.runFor(LATENCY);
+        assertThat(cause(pool)).isEqualTo(Problem.Cause.POISON_SUSPECTED);
+        remote.runUntil("it is connected", pool::isConnected);
+        remote.network().setSharedWill(device, new Will("second", new byte[0]));
+        remote.runUntil("it is disconnected", () -> !pool.isConnected());
+        assertThat(cause(pool)).isEqualTo(Problem.Cause.POISON_SUSPECTED);
+
+        append(queue, 1, Qos.AT_LEAST_ONCE, 10);
+        remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
+        assertThat(queue.settled()).containsEntry(0L, Settlement.dropped(DropReason.HUNG_UP));
+    }
+
+    @Test
+    void reportsTheCauseOfEachProblem() {
+        remote.beginOutage();
+        ConnectorPool pool = start(bridge(), queue);
+        assertThat(cause(pool)).isEqualTo(Problem.Cause.NOT_CONNECTED_YET);
+        remote.runUntil("the attempt fails", () -> cause(pool) == Problem.Cause.DISCONNECTED);
+        remote.repairLink();
+
+        for (int takeovers = 0; takeovers < 3; takeovers++) {
+            remote.runUntil("it has reconnected", pool::isConnected);
+            remote.replaceSessions("connector-");
+            remote.runUntil("it is disconnected", () -> !pool.isConnected());
+        }
+
+        assertThat(cause(pool)).isEqualTo(Problem.Cause.CLIENT_ID_CONFLICT);
+    }
+
+    private static Problem.Cause cause(ConnectorPool pool) {
+        return pool.snapshots().get(0).cause();
+    }
+
+    /** Begins an outage after the PUBREC of a QoS 2 message, with its PUBREL in transit. Only its own session can deliver it now. */
+    private ConnectorPool interruptBeforeRelease(BridgeSettingsBuilder settings, int bytes) {
+        ConnectorPool pool = connect(settings.persistentSession(), queue);
+        append(queue, 1, Qos.EXACTLY_ONCE, bytes);
+        remote.runUntil("it is sent", () -> pool.snapshots().get(0).inflight() == 1);
+        remote.runFor(LATENCY.multipliedBy(5).dividedBy(2));
+        remote.beginOutage();
+        remote.runFor(Duration.ofSeconds(3));
+        assertThat(pool.snapshots().get(0).inflight())
+                .as("kept for the session")
+                .isOne();
+        assertThat(remote.deliveries()).containsExactly(0);
+        return pool;
+    }
+
+    private List<Integer> deliveriesAfterRepair() {
+        remote.repairLink();
+        remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
+        return remote.deliveries();
+    }
+
+    private void append(MemoryQueue target, int count, Qos qos, int bytes) {
+        for (int i = 0; i < count; i++) {
+            target.append(remote.message("t" + qos.value(), qos, bytes));
+        }
+    }
+
+    private ConnectorPool connect(BridgeSettingsBuilder settings, MemoryQueue partition) {
+        ConnectorPool pool = start(settings, partition);
+        remote.runUntil("it is connected", pool::isConnected);
+        return pool;
+    }
+
+    private ConnectorPool start(BridgeSettingsBuilder settings, MemoryQueue partition) {
+        ConnectorPool pool = new ConnectorPool(
+                settings.build(Path.of("")),
+                List.of(partition),
+                remote.runtime(),
+                RemoteSide.outbound(),
+                new SendingContext(
+                        new ConcurrentHashMap<>(),
+                        (message, latency) -> {},
+                        new DeadLetters(false, 0, any -> new CompletableFuture<>()),
+                        null,
+                        new RemoteLinks(),
+                        new LongAdder(),
+                        SendGate.OPEN));
+        pool.start();
+        return pool;
+    }
+}

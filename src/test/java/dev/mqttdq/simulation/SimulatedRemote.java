@@ -1,0 +1,139 @@
+package dev.mqttdq.simulation;
+
+import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.mqtt.SessionRuntime;
+import dev.mqttdq.testkit.BridgeSettingsBuilder;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+
+/**
+ * One model broker behind a link, in virtual time, for tests that script an exact sequence of events. A random search rarely finds
+ * those that need three or four faults in the right order.
+ */
+public final class SimulatedRemote implements AutoCloseable {
+
+    /** In each direction. */
+    public static final Duration LATENCY = Duration.ofMillis(10);
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+    private final Random random = new Random(1);
+    private final Scheduler scheduler = new Scheduler(random);
+    private final Trace trace = new Trace(scheduler);
+    private final LogCapture logs = new LogCapture(scheduler, trace);
+    private final BridgeSettings defaults = bridge().build(Path.of(""));
+    private final Ledger ledger = new Ledger(scheduler, trace, name -> defaults);
+    private final ModelBroker broker = new ModelBroker("remote", scheduler, ledger, trace, 0);
+    private final Link link = new Link(scheduler, broker, LATENCY);
+    private final List<Message> messages = new ArrayList<>();
+    private final Network network;
+    private int connectionAttempts;
+
+    public SimulatedRemote() {
+        ledger.allowDuplicates();
+        network = new Network(new SimulatedPlatform(scheduler, random, port -> {
+            connectionAttempts++;
+            return link;
+        }));
+    }
+
+    /** Settings for a bridge to this broker. */
+    public static BridgeSettingsBuilder bridge() {
+        return BridgeSettingsBuilder.to("127.0.0.1", 1).remoteTopic("out/${topic}");
+    }
+
+    public SessionRuntime runtime() {
+        EventLoop loop = network.ingressLoop("test", scheduler::nanoTime);
+        return new SessionRuntime(loop, network, scheduler.clock());
+    }
+
+    public Network network() {
+        return network;
+    }
+
+    public int connectionAttempts() {
+        return connectionAttempts;
+    }
+
+    /** A message that the broker expects from a bridge. */
+    public BridgeMessage message(String topic, Qos qos, int bytes) {
+        return expect(ledger.create("b", topic, qos.value(), bytes, false), qos);
+    }
+
+    /** A message on which the broker closes the connection. */
+    public BridgeMessage poison(String topic) {
+        return expect(ledger.create("b", topic, 1, 0, true), Qos.AT_LEAST_ONCE);
+    }
+
+    private BridgeMessage expect(Message message, Qos qos) {
+        message.stored = true;
+        messages.add(message);
+        return new BridgeMessage(
+                message.topic, message.payload(), qos, false, scheduler.clock().millis(), MessageProperties.NONE);
+    }
+
+    /** How often each {@link #message} has reached the broker's subscribers. */
+    public List<Integer> deliveries() {
+        return messages.stream().map(message -> message.deliveries).toList();
+    }
+
+    /** Another client of the broker publishes with QoS 1. */
+    public void publish(String topic, int bytes) {
+        broker.publish(ledger.create("b", topic, 1, bytes, false));
+    }
+
+    /** Resets the open connections and refuses new ones. */
+    public void beginOutage() {
+        link.setState(Link.State.REFUSING);
+    }
+
+    /** TCP connects, but nothing arrives. */
+    public void dropEverything() {
+        link.setState(Link.State.SILENT);
+    }
+
+    /** The broker receives everything, but its responses are lost. */
+    public void dropResponses() {
+        link.setState(Link.State.ONE_WAY);
+    }
+
+    public void repairLink() {
+        link.setState(Link.State.UP);
+    }
+
+    /** The broker loses all sessions. */
+    public void restart() {
+        broker.restart();
+    }
+
+    /** Another client connects once with each of these client IDs, and leaves an empty session. */
+    public void replaceSessions(String clientIdPrefix) {
+        broker.replaceSessions(clientIdPrefix);
+    }
+
+    public void runFor(Duration time) {
+        scheduler.runUntil(() -> false, time);
+    }
+
+    /** Fails with the trace if the condition stays false for some minutes of virtual time. */
+    public void runUntil(String description, BooleanSupplier condition) {
+        if (!scheduler.runUntil(condition, TIMEOUT)) {
+            throw new AssertionError("timeout while waiting until " + description + "\n" + trace);
+        }
+    }
+
+    @Override
+    public void close() {
+        network.close();
+        logs.close();
+    }
+}
