@@ -31,8 +31,11 @@ class BridgeConfiguration {
             MeterRegistry meters,
             LongSupplier nanoTime,
             Network network) {
+return manager(configurations, engine, queues, flows, clock, InstantSource.system(), meters, nanoTime, network);
+}
 
-        BridgeContext context = new BridgeContext(
+static BridgeManager manager(ActiveConfiguration configurations, Engine engine, PartitionQueues queues, Flows flows, InstantSource clock, InstantSource systemClock, MeterRegistry meters, LongSupplier nanoTime, Network network) {
+BridgeContext context = new BridgeContext(
                 (directory, id, settings, counters) -> queues.begin(directory, id, settings, counters, false),
                 engine,
                 new SessionStore(engine.catalog(), "local-sessions.properties"),
@@ -46,8 +49,7 @@ class BridgeConfiguration {
                 new SourceSessions(
                         configurations::current,
                         bridge -> engine.ownership().isLocal(engine.bridgeLogs().root(bridge))),
-                network.platform().newThreads("bridge-cleanup"),
-                InstantSource.system());
+                network.platform().newThreads("bridge-cleanup"), systemClock);
         return new BridgeManager(configurations, context, Times.DEFAULT);
     }
 

@@ -43,7 +43,7 @@ public final class QueueRegistry {
 
     private static final Logger log = LoggerFactory.getLogger(QueueRegistry.class);
 
-    private static final String KEY = QueueStores.GROUP + "/registry.json";
+    static final String KEY = QueueStores.GROUP + "/registry.json";
     private static final int CONFLICT_ATTEMPTS = 10;
 
     private final RegistryFile file;

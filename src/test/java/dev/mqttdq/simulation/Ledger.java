@@ -1,19 +1,16 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.bridge.BridgeSnapshot;
-import dev.mqttdq.bridge.BridgeStatus;
-import dev.mqttdq.config.BridgeSettings;
-import dev.mqttdq.config.StorageSettings;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import dev.mqttdq.store.PartitionLog;
+import java.util.Map;
+import java.util.List;
+import java.util.HashSet;
+import java.util.HashMap;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import java.util.Arrays;
+import java.util.ArrayList;
 
 /** The delivery guarantees as code. It sees each message at the source, in the store and at the destination. */
 final class Ledger {
@@ -23,20 +20,26 @@ final class Ledger {
 
     private final Scheduler scheduler;
     private final Trace trace;
-    private final Function<String, BridgeSettings> settings;
+    private final Function<String, Route> routes;
     private final List<Message> messages = new ArrayList<>();
-    private final Map<String, Integer> lastDelivered = new HashMap<>();
+    private final Map<String, Integer> highestDelivered = new HashMap<>();
+    private final Map<String, Message> lastDelivered = new HashMap<>();
     private final Map<String, Integer> lastStored = new HashMap<>();
     private final Map<String, Long> lastExplained = new HashMap<>();
+    /** The messages that this process has settled. */
+private final Set<Message> settled = new HashSet<>();
     /** Topics to which one of the documented exceptions from ordering applies. */
     private final Set<String> unordered = new HashSet<>();
+    /** Bridges that were disabled and have not subscribed again yet. */
+    private final Set<String> purging = new HashSet<>();
 
-    private boolean duplicatesAllowed;
+    private boolean faulty;
+    private BooleanSupplier mayPublish = () -> true;
 
-    Ledger(Scheduler scheduler, Trace trace, Function<String, BridgeSettings> settings) {
+    Ledger(Scheduler scheduler, Trace trace, Function<String, Route> routes) {
         this.scheduler = scheduler;
         this.trace = trace;
-        this.settings = settings;
+        this.routes = routes;
     }
 
     @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.
@@ -46,18 +49,15 @@ final class Ledger {
         }
     }
 
-    Message create(String bridge, String topic, int qos, int bytes, boolean poison) {
-        Message message = new Message(messages.size(), bridge, topic, qos, bytes, poison, scheduler.nanoTime());
+    Message create(String route, String topic, int qos, int bytes, boolean poison) {
+        Message message = new Message(messages.size(), route, topic, qos, bytes, poison, scheduler.nanoTime());
         messages.add(message);
-        if (poison || dropsOlderValues(settings.apply(bridge))) {
+        Route settings = routes.apply(route);
+        if (poison || settings.keepsLatest() || !settings.ordered()) {
             unordered.add(topic);
         }
+        message.excused = purging.contains(route) || (settings.limitsSize() && bytes > Scenario.MAX_PACKET_BYTES);
         return message;
-    }
-
-    private static boolean dropsOlderValues(BridgeSettings bridge) {
-        return bridge.queue().keep() == StorageSettings.Keep.LATEST
-                || !bridge.topicInterval().isZero();
     }
 
     Message find(byte[] bytes, int end) {
@@ -72,7 +72,18 @@ final class Ledger {
 
     /** A fault has happened, and each kind is a documented cause of duplicates. */
     void allowDuplicates() {
-        duplicatesAllowed = true;
+        faulty = true;
+    }
+
+    /** A new process has new counters. */
+    void processStarted(BooleanSupplier holdsLease) {
+        mayPublish = holdsLease;
+        settled.clear();
+    }
+
+    /** The broker has received it from the service, whatever it does with it. */
+    void published(Message message) {
+        require(mayPublish.getAsBoolean(), "%s was published without a lease", message);
     }
 
     void rejected(Message message) {
@@ -80,12 +91,22 @@ final class Ledger {
     }
 
     void acknowledgedToSource(Message message) {
-        require(message.stored, "%s was acknowledged to the source before it was stored", message);
+        require(message.stored || message.excused, "%s was acknowledged to the source before it was stored", message);
     }
 
     /** The source has lost its session, which the guarantees do not cover. */
     void lostAtSource(Message message) {
         message.guaranteed = message.stored;
+    }
+
+    /** Disabling a bridge purges its queue and ends its session. */
+    void disabled(String route) {
+        purging.add(route);
+        messages.stream().filter(message -> message.route.equals(route)).forEach(message -> message.excused = true);
+    }
+
+    void subscribedAgain(String route) {
+        purging.remove(route);
     }
 
     /** An append that a crash interrupts may still be recovered, and then replaces older values. */
@@ -94,9 +115,10 @@ final class Ledger {
         lastStored.merge(message.topic, message.id, Math::max);
     }
 
-    void stored(String bridge, Message message) {
-        trace.add(bridge + " stored " + message);
-        require(bridge.equals(message.bridge), "bridge %s stored %s of another bridge", bridge, message);
+    /** @param owner the name of the log's bridge, or of the queue */
+    void stored(String owner, Message message) {
+        trace.add(owner + " stored " + message);
+        require(owner.startsWith(message.route), "%s stored %s of another route", owner, message);
         message.stored = true;
         message.guaranteed = true;
     }
@@ -107,33 +129,39 @@ final class Ledger {
         unordered.add(message.topic);
     }
 
-    void settled(Message message) {
-        trace.add(message.bridge + " settled " + message);
-        BridgeSettings bridge = settings.apply(message.bridge);
-        long maxAge = bridge.queue().maxAge().toNanos();
-        message.excused |= (dropsOlderValues(bridge) && lastStored.get(message.topic) > message.id)
-                || (maxAge > 0 && scheduler.nanoTime() - message.publishedAt >= maxAge - 1_000_000);
-        // A redelivery replaces its own first copy.
-        boolean replacedByCopy = dropsOlderValues(bridge) && duplicatesAllowed;
-        require(
-                !message.isPending() || replacedByCopy,
-                "%s was settled, but neither delivered nor dead-lettered",
-                message);
+    /** @param log the state of its log just before */
+    void settled(Message message, PartitionLog log) {
+        trace.add(message.route + " settled " + message);
+        Route route = routes.apply(message.route);
+        settled.add(message);
+        boolean mayBeReplaced = route.keepsLatest() || isRepeated(message);
+        long maxAge = route.maxAge().toNanos();
+        message.excused |= (mayBeReplaced && lastStored.get(message.topic) > message.id)
+                || (maxAge > 0 && scheduler.nanoTime() - message.publishedAt >= maxAge - 1_000_000)
+                || log.storedBytes() >= route.maxBytes() / 2
+                || log.totals().messages() > route.maxMessages()
+                || (faulty && !route.keepsDeadLetters());
+        // A redelivery or a retained copy replaces its own first copy.
+        boolean replacedByCopy = mayBeReplaced && (faulty || isRepeated(message));
+        require(!message.isPending() || replacedByCopy, "%s was settled, but neither delivered nor dead-lettered", message);
     }
 
+    private boolean isRepeated(Message message) {
+        return message.isRetained() && routes.apply(message.route).repeatsRetained();
+    }
+
+    /** The remote broker has accepted it, or a consumer has acknowledged it. */
     void delivered(Message message, String topic) {
         trace.add("delivered " + message);
-        require(topic.equals("out/" + message.topic), "%s was delivered to %s", message, topic);
-        lastExplained.put(message.bridge, scheduler.nanoTime());
+        String prefix = routes.apply(message.route).queue() ? "" : "out/";
+        require(topic.equals(prefix + message.topic), "%s was delivered to %s", message, topic);
+        explained(message.route);
+        lastDelivered.put(message.topic, message);
         if (message.deliveries++ > 0) {
-            require(duplicatesAllowed, "%s was duplicated although nothing had failed", message);
+            require(faulty || isRepeated(message), "%s was duplicated although nothing had failed", message);
         } else if (!message.excused) {
-            int last = lastDelivered.merge(message.topic, message.id, Math::max);
-            require(
-                    last == message.id || unordered.contains(message.topic),
-                    "%s was delivered after #%d",
-                    message,
-                    last);
+            int last = highestDelivered.merge(message.topic, message.id, Math::max);
+            require(last == message.id || unordered.contains(message.topic), "%s was delivered after #%d", message, last);
         }
     }
 
@@ -146,23 +174,38 @@ final class Ledger {
             if (message.written && !message.stored) {
                 unordered.add(message.topic);
             }
-            if (message.stored && settings.apply(message.bridge).queue().sync() == StorageSettings.Sync.OS) {
+            if (message.stored && !routes.apply(message.route).fsync()) {
                 message.excused = true;
             }
         }
     }
 
-    /** @param snapshot null while the bridge is not running */
-    void checkStatus(String bridge, @Nullable BridgeSnapshot snapshot) {
+    /** The route makes progress, or there is a visible reason why it does not. */
+    void explained(String route) {
+        lastExplained.put(route, scheduler.nanoTime());
+    }
+
+    /** The route reports no problem. */
+    void reportedOk(String route) {
         long now = scheduler.nanoTime();
-        if (snapshot == null || snapshot.status() != BridgeStatus.OK) {
-            lastExplained.put(bridge, now);
-        } else if (now - lastExplained.getOrDefault(bridge, 0L) > STUCK.toNanos()) {
+        if (now - lastExplained.getOrDefault(route, 0L) > STUCK.toNanos()) {
             pending(messages.size()).stream()
-                    .filter(message -> message.bridge.equals(bridge) && now - message.publishedAt > STUCK.toNanos())
+                    .filter(message -> message.route.equals(route) && now - message.publishedAt > STUCK.toNanos())
                     .findFirst()
-                    .ifPresent(stuck -> require(false, "bridge %s reports ok while %s is stuck", bridge, stuck));
+                    .ifPresent(stuck -> require(false, "%s reports ok while %s is stuck", route, stuck));
         }
+    }
+
+    /** The number of messages that this process has settled without a delivery. */
+long dropped(String route) {
+return settled.stream().filter(message -> message.route.equals(route) && message.deliveries == 0).count();
+}
+
+    /** Whether an older message has overwritten this current value at the destination, without a documented cause. */
+    boolean isOverwritten(Message current) {
+        Message last = lastDelivered.get(current.topic);
+        boolean mayBeReordered = unordered.contains(current.topic) && !routes.apply(current.route).keepsLatest();
+        return current.deliveries > 0 && !current.excused && !mayBeReordered && !current.equals(last);
     }
 
     int size() {

@@ -36,7 +36,11 @@ final class Link {
         this.latency = latency;
     }
 
-    /** Null if the connection is refused. */
+    boolean leadsTo(ModelBroker other) {
+return broker.equals(other);
+}
+
+/** Null if the connection is refused. */
     @Nullable
     Connection connect(Endpoint client) {
         if (state == State.REFUSING) {

@@ -6,10 +6,13 @@ import java.util.Arrays;
 /** A published message and what has become of it. Its payload ends with its ID. */
 final class Message {
 
-    private static final int ID_DIGITS = 8;
+    /** The last level of the topics on which devices publish with the retain flag. */
+static final String RETAINED_TOPIC = "state";
+
+private static final int ID_DIGITS = 8;
 
     final int id;
-    final String bridge;
+    final String route;
     final String topic;
     final int qos;
     final int bytes;
@@ -30,9 +33,9 @@ final class Message {
 
     int deliveries;
 
-    Message(int id, String bridge, String topic, int qos, int bytes, boolean poison, long publishedAt) {
+    Message(int id, String route, String topic, int qos, int bytes, boolean poison, long publishedAt) {
         this.id = id;
-        this.bridge = bridge;
+        this.route = route;
         this.topic = topic;
         this.qos = qos;
         this.bytes = Math.max(bytes, ID_DIGITS);
@@ -53,7 +56,11 @@ final class Message {
         return Integer.parseInt(new String(bytes, end - ID_DIGITS, ID_DIGITS, StandardCharsets.US_ASCII));
     }
 
-    boolean isPending() {
+    boolean isRetained() {
+return topic.endsWith("/" + RETAINED_TOPIC);
+}
+
+boolean isPending() {
         return guaranteed && deliveries == 0 && !excused;
     }
 

@@ -13,15 +13,21 @@ import org.jspecify.annotations.Nullable;
 /** The sessions and routing of an MQTT broker. {@link ModelConnection} speaks the protocol, with mosquitto's quirks. */
 final class ModelBroker {
 
-    /** A message that waits for a subscriber, or is in flight to it. */
-    record Outgoing(Message message, int qos) {}
+    /**
+     * A message that waits for a subscriber, or is in flight to it.
+     *
+     * @param copy whether it is a retained message that is sent because of a SUBSCRIBE
+     */
+record Outgoing(Message message, int qos, Subscription subscription, boolean copy) {}
+
+/** @param identifier 0 for none */
+record Subscription(int qos, int identifier, boolean retainAsPublished) {}
 
     /** An incoming message, which for QoS 2 is delivered only at PUBREL. */
     record Incoming(String topic, byte[] payload) {}
 
     static final class Session {
-        /** The granted QoS by filter. */
-        final Map<String, Integer> subscriptions = new TreeMap<>();
+        final Map<String, Subscription> subscriptions = new TreeMap<>();
 
         final Deque<Outgoing> queued = new ArrayDeque<>();
         /** By packet ID, in the order of sending; null after PUBREC. */
@@ -44,7 +50,8 @@ final class ModelBroker {
 
     private final Map<String, Session> sessions = new TreeMap<>();
     private final List<ModelConnection> connections = new ArrayList<>();
-    private int accepted;
+    private final Map<String, Message> retained = new TreeMap<>();
+private int accepted;
     /** The ACL denies the topics with this suffix; null for none. Only MQTT 5 is affected, as older versions lose such messages. */
     @Nullable
     String deniedSuffix;
@@ -94,12 +101,15 @@ final class ModelBroker {
 
     /** A device publishes. */
     void publish(Message message) {
+if (message.isRetained()) {
+retained.put(message.topic, message);
+}
         for (Session session : sessions.values()) {
-            session.subscriptions.forEach((filter, granted) -> {
-                int qos = Math.min(granted, message.qos);
+            session.subscriptions.forEach((filter, subscription) -> {
+int qos = Math.min(subscription.qos, message.qos);
                 if (new TopicFilter(filter).matches(message.topic) && (qos > 0 || session.connection != null)) {
                     message.guaranteed |= qos > 0;
-                    session.queued.add(new Outgoing(message, qos));
+                    session.queued.add(new Outgoing(message, qos, subscription, false));
                     if (session.connection != null) {
                         session.connection.sendQueued();
                     }
@@ -108,7 +118,11 @@ final class ModelBroker {
         }
     }
 
-    /** Restarts without persistence. */
+    List<Message> retained() {
+return List.copyOf(retained.values());
+}
+
+/** Restarts without persistence. */
     void restart() {
         List.copyOf(connections).forEach(connection -> connection.close("the broker restarts"));
         for (Session session : sessions.values()) {
@@ -118,6 +132,7 @@ final class ModelBroker {
                     .forEach(outgoing -> ledger.lostAtSource(outgoing.message));
         }
         sessions.clear();
+retained.clear();
     }
 
     /** Another site with the same publishing client IDs connects once, and leaves empty persistent sessions behind. */

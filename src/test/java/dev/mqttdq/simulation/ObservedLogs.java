@@ -1,65 +1,70 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.store.Append;
-import dev.mqttdq.store.LogId;
-import dev.mqttdq.store.LogStore;
-import dev.mqttdq.store.PartitionLog;
-import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.StorageException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
+import java.util.Set;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.PartitionLog;
+import java.lang.reflect.Method;
+import dev.mqttdq.store.LogStore;
+import dev.mqttdq.store.LogId;
 import java.util.List;
+import java.lang.reflect.InvocationTargetException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.ArrayList;
+import dev.mqttdq.store.Append;
 
-/** Reports each append and settlement of one process to the {@link Ledger}. */
+/** Reports each append and settlement of one process to the {@link Ledger}. Like Kafka, it fences a log whose lease is lost. */
 final class ObservedLogs implements LogStore {
+
+    private static final Set<String> FENCED = Set.of("append", "checkpoint", "read");
 
     private final LogStore logs;
     private final Ledger ledger;
     private final Trace trace;
     private final BooleanSupplier alive;
+    private final SimulatedOwnership ownership;
     private final List<PartitionLog> open = new ArrayList<>();
 
-    ObservedLogs(LogStore logs, Ledger ledger, Trace trace, BooleanSupplier alive) {
+    private record Observed(PartitionLog log, String owner, boolean deadLetters, SimulatedOwnership.Term term) {}
+
+    ObservedLogs(LogStore logs, Ledger ledger, Trace trace, BooleanSupplier alive, SimulatedOwnership ownership) {
         this.logs = logs;
         this.ledger = ledger;
         this.trace = trace;
         this.alive = alive;
+        this.ownership = ownership;
     }
 
     @Override
-    public PartitionLog open(LogId id, PartitionSettings settings, Executor owner) {
-        PartitionLog log = logs.open(id, settings, owner);
+    public PartitionLog open(LogId id, PartitionSettings settings, Executor executor) {
+        PartitionLog log = logs.open(id, settings, executor);
         open.add(log);
-        String bridge = Path.of(id.location()).getParent().getFileName().toString();
-        boolean deadLetters = settings.use() == PartitionSettings.Use.QUEUE;
+        String parent = Path.of(id.location()).getParent().getFileName().toString();
+        Observed observed = new Observed(log, parent.equals("message_queues") ? Scenario.QUEUE : parent, id.location().endsWith("dead"), ownership.term());
         return (PartitionLog) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {PartitionLog.class},
-                (proxy, method, arguments) -> call(log, bridge, deadLetters, method, arguments));
+                getClass().getClassLoader(), new Class<?>[] {PartitionLog.class}, (proxy, method, arguments) -> call(observed, method, arguments));
     }
 
-    private Object call(PartitionLog log, String bridge, boolean deadLetters, Method method, Object[] arguments)
-            throws Throwable {
-        if (method.getName().equals("settle")
-                && alive.getAsBoolean()
-                && log.read((long) arguments[0]) instanceof PartitionLog.Intact intact) {
-            ledger.settled(ledger.find(
-                    intact.record().bytes(),
-                    intact.record().from() + intact.record().length()));
-        } else if (method.getName().equals("close")) {
+    private Object call(Observed observed, Method method, Object[] arguments) throws Throwable {
+        PartitionLog log = observed.log;
+        String name = method.getName();
+        if (observed.term.isLost() && FENCED.contains(name)) {
+            if (name.equals("read")) {
+                throw observed.term.refusal();
+            }
+            return CompletableFuture.failedFuture(observed.term.refusal());
+        }
+        if (name.equals("settle") && !observed.deadLetters && alive.getAsBoolean() && log.read((long) arguments[0]) instanceof PartitionLog.Intact intact) {
+            ledger.settled(ledger.find(intact.record().bytes(), intact.record().from() + intact.record().length()), log);
+        } else if (name.equals("close")) {
             open.remove(log);
         }
-        List<Message> appended = method.getName().equals("append")
-                ? ((List<?>) arguments[0])
-                        .stream()
-                                .map(append ->
-                                        ledger.of(((Append) append).message().payload()))
-                                .toList()
+        List<Message> appended = name.equals("append")
+                ? ((List<?>) arguments[0]).stream().map(append -> ledger.of(((Append) append).message().payload())).toList()
                 : List.of();
         appended.forEach(ledger::appending);
         Object result;
@@ -71,10 +76,10 @@ final class ObservedLogs implements LogStore {
         // The disk engine appends synchronously.
         if (alive.getAsBoolean()) {
             for (Message message : appended) {
-                if (deadLetters) {
+                if (observed.deadLetters) {
                     ledger.deadLettered(message);
                 } else {
-                    ledger.stored(bridge, message);
+                    ledger.stored(observed.owner, message);
                 }
             }
         }

@@ -1,12 +1,15 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.reload.ConfigurationSources;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.Random;
+import java.util.TreeSet;
 import java.util.TreeMap;
+import java.util.Set;
+import java.util.Random;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.List;
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.config.Configuration;
 import java.util.stream.Collectors;
 
 /** A random configuration that the service's own validation accepts. Each setting keeps its default half of the time. */
@@ -14,15 +17,24 @@ final class Scenario {
 
     static final int LOCAL_PORT = 1;
     static final int REMOTE_PORT = 2;
+    /** Another way to the remote broker. */
+    static final int FALLBACK_PORT = 3;
     /** The simulated remote enforces it if there is a profile. */
     static final int PROFILE_RATE = 40;
 
-    /** These are chosen once for each bridge, because the ledger's excuses depend on them. */
+    static final int MAX_PACKET_BYTES = 10_000;
+    static final String QUEUE = "jobs";
+
+    /** These are chosen once for each bridge, because they determine its {@link Route} or its data. */
     static final Map<String, List<Object>> FIXED_BRIDGE_SETTINGS = new TreeMap<>(Map.of(
             "remote_qos", List.of(0, 1, 2, "at_most_1"),
             "topic_interval_ms", List.of(0, 0, 500),
+            "restore_retained", List.of(false, true),
+            "queue.base_dir", List.of("other", "\"deeply/nested/other\""),
             "queue.keep", List.of("all", "all", "latest"),
             "queue.max_age", List.of(0, 0, "40s"),
+            "queue.max_total_bytes", List.of("1GB", "1GB", "512KB"),
+            "queue.dead_letter_bytes", List.of("1MB", "1MB", 0),
             "queue.sync", List.of("always", "always", "os")));
 
     /** A reload chooses these again. */
@@ -36,6 +48,9 @@ final class Scenario {
             Map.entry("max_inflight", List.of(1, 100, "auto")),
             Map.entry("priority", List.of(0, 9)),
             Map.entry("remote_session", List.of("persistent")),
+            Map.entry("remote_retain", List.of(true, false)),
+            Map.entry("clientid_prefix", List.of("\"\"", "emqx-dq-site-NAME-")),
+            Map.entry("site", List.of("north")),
             Map.entry("max_publish_retries", List.of(-1, 3)),
             Map.entry("ack_timeout_s", List.of(3, 10)),
             Map.entry("max_publish_rate", List.of(0, 50)),
@@ -49,7 +64,11 @@ final class Scenario {
             Map.entry("connections", List.of(0, 1, 2)),
             Map.entry("max_reconnect_delay_s", List.of(2)),
             Map.entry("max_bytes_per_second", List.of(0, "100KB")),
+            Map.entry("max_packet_size", List.of("auto", MAX_PACKET_BYTES)),
+            Map.entry("fallback_servers", List.of("[\"127.0.0.1:" + FALLBACK_PORT + "\"]")),
+            Map.entry("primary_retry_s", List.of(20)),
             Map.entry("clientid", List.of("device")),
+            Map.entry("clientid_prefix", List.of("north-")),
             Map.entry("topic_aliases", List.of(false)),
             Map.entry("proto_ver", List.of("v4", "v5")),
             Map.entry("keepalive_s", List.of(10)),
@@ -58,16 +77,36 @@ final class Scenario {
             Map.entry("retain_handling", List.of(0, 1)),
             Map.entry("watch_drops", List.of(false))));
 
+    private static final Map<String, List<Object>> FIXED_QUEUE_SETTINGS = new TreeMap<>(Map.of(
+            "is_lastvalue", List.of(false, false, true),
+            "data_retention_period", List.of("7d", "40s"),
+            "limits.max_message_count", List.of("infinity", 50),
+            "dead_letter_bytes", List.of("1MB", 0)));
+
+    private static final Map<String, List<Object>> QUEUE_SETTINGS = new TreeMap<>(Map.of(
+            "dispatch_strategy", List.of("round_robin", "least_inflight"),
+            "consumer_max_inflight", List.of(1, 100),
+            "redispatch_interval", List.of("2s"),
+            "ack_timeout", List.of("5s"),
+            "max_deliveries", List.of(2),
+            "dead_letter_limits", List.of(true)));
+
     private final Random random;
     private final Path dataDir;
     private final Map<String, String> fixed = new TreeMap<>();
     private final Map<String, String> reloadable = new TreeMap<>();
+    private final Map<String, Route> routes = new TreeMap<>();
+    private final Set<String> renamed = new TreeSet<>();
+    private final Set<String> removed = new TreeSet<>();
+    private final Set<String> disabled = new TreeSet<>();
+    private final int consumers;
     private String remote = "";
     private Configuration configuration;
 
     Scenario(Random random, Path dataDir) {
         this.random = random;
         this.dataDir = dataDir;
+        consumers = random.nextInt(3) > 0 ? 0 : 1 + random.nextInt(2);
         do {
             remote = choose(REMOTE_SETTINGS);
             remote += remote.contains("profile") ? ", profile_limits.max_publish_rate = " + PROFILE_RATE : "";
@@ -78,17 +117,20 @@ final class Scenario {
             reloadable.clear();
             addBridges("up", 1 + random.nextInt(2), "remote = r");
             addBridges("down", subscribers, "source = r, remote = local");
-        } while (!sources().problems().isEmpty());
-        configuration = sources().load();
+            if (consumers > 0) {
+                fixed.put(QUEUE, "topic_filter = \"" + QUEUE + "/#\"" + choose(FIXED_QUEUE_SETTINGS));
+                reloadable.put(QUEUE, choose(QUEUE_SETTINGS));
+            }
+        } while (!load());
+        boolean limitsSize = remote.contains("max_packet_size = " + MAX_PACKET_BYTES);
+        configuration.bridges().forEach((name, bridge) -> routes.put(name, Route.of(bridge, limitsSize && startsAtRemote(name))));
+        configuration.queues().declared().forEach((name, queue) -> routes.put(name, Route.of(queue, consumers)));
     }
 
-    private void addBridges(String direction, int count, String route) {
+    private void addBridges(String direction, int count, String brokers) {
         for (int i = 1; i <= count; i++) {
             String name = direction + i;
-            fixed.put(
-                    name,
-                    "%s, filter_topic = \"%s/#\", remote_topic = \"out/${topic}\"%s"
-                            .formatted(route, name, choose(FIXED_BRIDGE_SETTINGS)));
+            fixed.put(name, "%s, filter_topic = \"%s/#\", remote_topic = \"out/${topic}\"%s".formatted(brokers, name, choose(FIXED_BRIDGE_SETTINGS)));
             reloadable.put(name, choose(BRIDGE_SETTINGS));
         }
     }
@@ -96,43 +138,101 @@ final class Scenario {
     private String choose(Map<String, List<Object>> settings) {
         return settings.entrySet().stream()
                 .filter(setting -> random.nextBoolean())
-                .map(setting -> setting.getKey() + " = "
-                        + setting.getValue()
-                                .get(random.nextInt(setting.getValue().size())))
+                .map(setting -> setting.getKey() + " = " + setting.getValue().get(random.nextInt(setting.getValue().size())))
                 .map(", "::concat)
                 .collect(Collectors.joining());
     }
 
-    /** Chooses other valid settings for one bridge. */
-    void reload(String bridge, boolean keepPartitions) {
-        int partitions = configuration.bridges().get(bridge).bufferPoolSize();
+    /** Returns false if the settings are invalid. */
+    private boolean load() {
+        try {
+            configuration = ConfigurationSources.hocon(toString())
+                    .property("mqtt-dq.data-dir", dataDir.toString())
+                    .property("mqtt-dq.node-name", "node")
+                    .load();
+            return true;
+        } catch (InvalidConfigurationException e) {
+            return false;
+        }
+    }
+
+    /** Chooses other valid settings for one route. Removed and disabled bridges would escape validation, so nothing changes meanwhile. */
+    void chooseAgain(String route, boolean keepPartitions) {
+        if (!removed.isEmpty() || !disabled.isEmpty()) {
+            return;
+        }
+        int partitions = partitions(route);
         do {
-            reloadable.put(bridge, choose(BRIDGE_SETTINGS));
-        } while (!sources().problems().isEmpty()
-                || (keepPartitions && sources().load().bridges().get(bridge).bufferPoolSize() != partitions));
-        configuration = sources().load();
+            reloadable.put(route, choose(route.equals(QUEUE) ? QUEUE_SETTINGS : BRIDGE_SETTINGS));
+        } while (!load() || (keepPartitions && partitions(route) != partitions));
+    }
+
+    private int partitions(String route) {
+        return route.equals(QUEUE) ? 1 : configuration.bridges().get(nameOf(route)).bufferPoolSize();
+    }
+
+    /** Only once, because {@code renamed_from} names one predecessor. */
+    void rename(String route) {
+        set(renamed, route, true);
+    }
+
+    void setRemoved(String route, boolean remove) {
+        set(removed, route, remove);
+    }
+
+    void setDisabled(String route, boolean disable) {
+        set(disabled, route, disable);
+    }
+
+    private void set(Set<String> routesInState, String route, boolean inState) {
+        if (inState) {
+            routesInState.add(route);
+        } else {
+            routesInState.remove(route);
+        }
+        if (!load()) {
+            throw new AssertionError("the changed configuration is invalid");
+        }
+    }
+
+    boolean isDisabled(String route) {
+        return disabled.contains(route);
+    }
+
+    /** The current name of its bridge or queue. */
+    String nameOf(String route) {
+        return renamed.contains(route) ? route + "b" : route;
+    }
+
+    static boolean startsAtRemote(String route) {
+        return route.startsWith("down");
     }
 
     Configuration configuration() {
         return configuration;
     }
 
-    List<String> bridges() {
-        return List.copyOf(fixed.keySet());
+    List<String> routes() {
+        return List.copyOf(routes.keySet());
     }
 
-    private ConfigurationSources sources() {
-        return ConfigurationSources.hocon(toString())
-                .property("mqtt-dq.data-dir", dataDir.toString())
-                .property("mqtt-dq.node-name", "node");
+    Route route(String name) {
+        return routes.get(name);
+    }
+
+    int consumers() {
+        return consumers;
+    }
+
+    private String section(String route) {
+        String name = nameOf(route);
+        return "%s.%s { %s%s%s%s }%n".formatted(route.equals(QUEUE) ? "queues.declare" : "bridges", name, fixed.get(route), reloadable.get(route).replace("NAME", name),
+                renamed.contains(route) ? ", renamed_from = " + route : "", disabled.contains(route) ? ", enable = false" : "");
     }
 
     @Override
     public String toString() {
-        return "local.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
-                        .formatted(LOCAL_PORT, REMOTE_PORT, remote)
-                + fixed.keySet().stream()
-                        .map(name -> "bridges.%s { %s%s }%n".formatted(name, fixed.get(name), reloadable.get(name)))
-                        .collect(Collectors.joining());
+        return "local.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n".formatted(LOCAL_PORT, REMOTE_PORT, remote)
+                + fixed.keySet().stream().filter(route -> !removed.contains(route)).map(this::section).collect(Collectors.joining());
     }
 }

@@ -79,7 +79,10 @@ final class Scheduler {
     boolean runUntil(BooleanSupplier condition, Duration limit) {
         long deadline = now + limit.toNanos();
         SimulatedLoop caller = current;
-        try {
+if (caller != null) {
+caller.setBlocked(true);
+}
+try {
             while (!condition.getAsBoolean()) {
                 if (failure != null) {
                     throw new AssertionError(failure.getMessage(), failure);
@@ -91,6 +94,9 @@ final class Scheduler {
             return true;
         } finally {
             current = caller;
+if (caller != null) {
+caller.setBlocked(false);
+}
         }
     }
 
@@ -114,7 +120,12 @@ final class Scheduler {
         }
         SimulatedLoop chosen = runnable.get(random.nextInt(runnable.size()));
         current = chosen;
-        chosen.runNext();
+        try {
+chosen.runNext();
+} catch (SimulatedPlatform.ProcessEnded e) {
+// Any other blocked call of that process, further down the stack, notices by itself.
+current = null;
+}
         return true;
     }
 }

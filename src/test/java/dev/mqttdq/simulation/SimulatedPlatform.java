@@ -1,5 +1,6 @@
 package dev.mqttdq.simulation;
 
+import java.util.function.LongSupplier;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.store.StoreExecutor;
@@ -20,7 +21,7 @@ import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 
 /** The threads and sockets of one simulated process. */
-final class SimulatedPlatform implements Platform, StoreExecutor {
+final class SimulatedPlatform implements Platform, StoreExecutor, Waiter {
 
     /** Unwinds a call that was blocked when its process ended. */
     static final class ProcessEnded extends Error {
@@ -48,12 +49,16 @@ final class SimulatedPlatform implements Platform, StoreExecutor {
         ingress = newLoop();
         store = newLoop();
         blocking = newLoop();
+blocking.makePool();
         maxStoreDelayMicros = random.nextBoolean() ? 1_000 : 30_000;
     }
 
     private SimulatedLoop newLoop() {
         SimulatedLoop loop = scheduler.newLoop();
         loops.add(loop);
+if (!alive) {
+scheduler.remove(loop);
+}
         return loop;
     }
 
@@ -84,7 +89,7 @@ final class SimulatedPlatform implements Platform, StoreExecutor {
     }
 
     @Override
-    public dev.mqttdq.loop.EventLoop dedicatedLoop(String name, java.util.function.LongSupplier nanoTime) {
+    public dev.mqttdq.loop.EventLoop dedicatedLoop(String name, LongSupplier nanoTime) {
         return new dev.mqttdq.loop.EventLoop(newLoop(), "thread", name, "loop", nanoTime, waiter());
     }
 
@@ -95,15 +100,8 @@ final class SimulatedPlatform implements Platform, StoreExecutor {
 
     @Override
     public Executor blockingTasks() {
-        return task -> blocking.execute(() -> {
-            try {
-                task.run();
-            } catch (ProcessEnded e) {
-                // The caller that is blocked further down the stack may be of the same process, and notices by itself.
-                assert !alive;
-            }
-        });
-    }
+        return blocking;
+}
 
     @Override
     public Bootstrap bootstrap() {
@@ -122,10 +120,11 @@ final class SimulatedPlatform implements Platform, StoreExecutor {
 
     @Override
     public Waiter waiter() {
-        return this::await;
-    }
+        return this;
+}
 
-    private boolean await(CompletableFuture<?> future, Duration limit) {
+@Override
+public boolean await(CompletableFuture<?> future, Duration limit) {
         scheduler.runUntil(() -> future.isDone() || !alive, limit);
         if (!alive) {
             throw new ProcessEnded();
@@ -135,8 +134,15 @@ final class SimulatedPlatform implements Platform, StoreExecutor {
 
     @Override
     public void join(CompletableFuture<?> future) {
-        if (!await(future, DEADLOCK)) {
-            throw new AssertionError("deadlock: a thread has waited for the store for " + DEADLOCK);
+awaitCompletion(future);
+}
+
+@Override
+public void awaitCompletion(CompletableFuture<?> future) {
+if (!await(future, DEADLOCK)) {
+            AssertionError deadlock = new AssertionError("deadlock: a thread has waited for " + DEADLOCK);
+scheduler.fail(deadlock);
+throw deadlock;
         }
     }
 

@@ -1,100 +1,192 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.bridge.BridgeAssembly;
-import dev.mqttdq.config.Configuration;
-import dev.mqttdq.lifecycle.Flows;
-import dev.mqttdq.loop.Lease;
-import dev.mqttdq.mqtt.Network;
-import dev.mqttdq.store.BridgeLogs;
-import dev.mqttdq.store.Catalog;
-import dev.mqttdq.store.Engine;
-import dev.mqttdq.store.LogId;
-import dev.mqttdq.store.LogStore;
-import dev.mqttdq.store.Ownership;
+import dev.mqttdq.queues.QueueAssembly;
+import dev.mqttdq.bridge.UnknownBridgeException;
+import java.util.Set;
+import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.queues.QueueRefusedException;
 import dev.mqttdq.store.PartitionQueues;
-import dev.mqttdq.store.disk.BridgeDirectories;
-import dev.mqttdq.store.disk.DiskCatalog;
-import dev.mqttdq.store.disk.SimulatedDisk;
-import java.util.List;
-import java.util.Random;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.IntFunction;
+import dev.mqttdq.store.Ownership;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import dev.mqttdq.mqtt.Network;
+import java.util.function.LongSupplier;
+import dev.mqttdq.store.LogStore;
+import dev.mqttdq.store.LogId;
+import java.util.List;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
+import java.time.InstantSource;
+import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.config.reload.ConfigurationListener;
+import dev.mqttdq.config.reload.ConfigurationDiff;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.bridge.BridgeStatus;
+import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.store.BridgeLogs;
+import dev.mqttdq.bridge.BridgeAssembly;
+import java.util.function.BooleanSupplier;
+import java.util.ArrayList;
+import dev.mqttdq.config.reload.ActiveConfiguration;
 
-/** One process of the service, from its start to its crash: the production bridges, store and MQTT client on simulated resources. */
-final class SimulatedService implements Lease {
+/** One process of the service, from its start to its end: the production managers, store and MQTT client on simulated resources. */
+final class SimulatedService implements ActiveConfiguration {
 
-    private record DiskOnly(LogStore logs, BridgeLogs bridgeLogs, Catalog catalog) implements Engine {
+    private record LeasedEngine(Engine disk, LogStore logs, Ownership ownership) implements Engine {
+
+        @Override
+        public BridgeLogs bridgeLogs() {
+            return disk.bridgeLogs();
+        }
 
         @Override
         public LogId queueLog(String queueId) {
-            throw new UnsupportedOperationException("message queues are not simulated");
+            return disk.queueLog(queueId);
         }
 
         @Override
         public LogId deadLetterLog(String queueId) {
-            return queueLog(queueId);
+            return disk.deadLetterLog(queueId);
         }
 
         @Override
-        public Ownership ownership() {
-            return Ownership.EXCLUSIVE;
+        public Catalog catalog() {
+            return disk.catalog();
         }
     }
 
+    /** @param ok whether it reports no problem */
+    record Status(boolean ok, boolean subscribed, long dropped, long heldInMemory, String text) {}
+
     final SimulatedPlatform platform;
-    final BridgeAssembly bridges;
-    private final ObservedLogs logs;
+    final SimulatedOwnership ownership;
+    private final World world;
     private final IntegrationFlowContext flows;
-    private final CompletableFuture<Void> leased = new CompletableFuture<>();
+    private final List<ConfigurationListener> listeners = new ArrayList<>();
+    private Configuration configuration;
+    private @Nullable ObservedLogs logs;
+    private @Nullable BridgeAssembly bridges;
+    private @Nullable QueueAssembly queues;
 
-    SimulatedService(
-            Configuration configuration,
-            Scheduler scheduler,
-            Random random,
-            IntFunction<Link> linkByPort,
-            SimulatedDisk disk,
-            Ledger ledger,
-            Trace trace,
-            IntegrationFlowContext flows) {
+    /** @param endsSessions whether unused broker sessions may exist, which are ended without a lease */
+    SimulatedService(World world, IntegrationFlowContext flows, BooleanSupplier endsSessions) {
+        this.world = world;
         this.flows = flows;
-        platform = new SimulatedPlatform(scheduler, random, port -> {
-            ledger.require(leased.isDone(), "a bridge connects before its lease is confirmed");
-            return linkByPort.apply(port);
+        configuration = world.scenario.configuration();
+        ownership = new SimulatedOwnership(world.scheduler, world.random);
+        platform = new SimulatedPlatform(world.scheduler, world.random, port -> {
+            world.ledger.require(ownership.mayConnect() || endsSessions.getAsBoolean(), "the service connects without a confirmed lease");
+            return world.link(port);
         });
-        logs = new ObservedLogs(disk.logs(scheduler.clock()), ledger, trace, platform::isAlive);
-        bridges = new BridgeAssembly(
-                configuration,
-                new DiskOnly(
-                        logs,
-                        new BridgeDirectories(configuration.dataDir(), dev.mqttdq.file.Disk.REAL),
-                        new DiskCatalog(configuration.dataDir())),
-                new PartitionQueues(logs, scheduler.clock(), scheduler::nanoTime, () -> platform, Runnable::run),
-                new Flows(flows),
-                new Network(platform),
-                scheduler::nanoTime,
-                scheduler.clock(),
-                platform.blockingTasks());
     }
 
-    void grantLease() {
-        leased.complete(null);
+    void start() {
+        InstantSource clock = world.scheduler.clock();
+        LongSupplier nanoTime = world.scheduler::nanoTime;
+        Engine disk = world.disk.engine(configuration, clock);
+        logs = new ObservedLogs(disk.logs(), world.ledger, world.trace, platform::isAlive, ownership);
+        Engine engine = new LeasedEngine(disk, logs, ownership);
+        PartitionQueues partitions = new PartitionQueues(logs, clock, nanoTime, () -> platform, Runnable::run);
+        Network network = new Network(platform);
+        Flows registry = new Flows(flows);
+        bridges = BridgeAssembly.of(this, engine, partitions, registry, network, nanoTime, clock);
+        queues = QueueAssembly.of(this, engine, partitions, registry, network, nanoTime, clock);
+        queues.lifecycle().start();
+        bridges.lifecycle().start();
+        world.consumers.connect(queues.subscriptions());
+    }
+
+    /** Shuts down in the order of the Spring phases. */
+    void stop() {
+        queues.quiesce().run();
+        bridges.lifecycle().stop();
+        queues.lifecycle().stop();
+    }
+
+    void reload() {
+        Configuration before = configuration;
+        configuration = world.scenario.configuration();
+        ConfigurationDiff diff = ConfigurationDiff.between(before, configuration);
+        for (ConfigurationListener listener : listeners) {
+            try {
+                listener.configurationChanged(before, configuration, diff);
+            } catch (IllegalStateException | QueueRefusedException e) {
+                requireTimeout(e);
+            }
+        }
+    }
+
+    /** Returns false if the request has timed out, or if the route does not exist at the moment. */
+    boolean pause(String route, boolean paused) {
+        String name = world.scenario.nameOf(route);
+        try {
+            if (route.equals(Scenario.QUEUE)) {
+                queues.operations().pause(name, paused);
+            } else if (paused) {
+                bridges.operations().pause(name);
+            } else {
+                bridges.operations().resume(name);
+            }
+            return true;
+        } catch (UnknownBridgeException e) {
+            return false;
+        } catch (IllegalStateException | QueueRefusedException e) {
+            requireTimeout(e);
+            return false;
+        }
+    }
+
+    /** A change that times out behind a hung disk is still applied later. */
+    private void requireTimeout(RuntimeException failure) {
+        if (!Set.of("Not ready", "Message queue not found").contains(String.valueOf(failure.getMessage()))) {
+            throw failure;
+        }
+        world.trace.add("an operator's request fails: " + failure.getMessage());
+    }
+
+    /** Empty while the route does not exist under its current name. */
+    Optional<Status> status(String route) {
+        if (queues == null || !platform.isAlive()) {
+            return Optional.empty();
+        }
+        String name = world.scenario.nameOf(route);
+        if (route.equals(Scenario.QUEUE)) {
+            return queues.operations().find(name).map(QueueView::stats).map(queue -> new Status(
+                    queue.problem() == null, queue.localConnected(), queue.dropped() + queue.expired() + queue.replaced(), 0, queue.toString()));
+        }
+        return bridges.operations().bridges().stream()
+                .filter(bridge -> bridge.name().equals(name) && bridge.enabled())
+                .map(bridge -> new Status(bridge.status() == BridgeStatus.OK, bridge.local() == BridgeSnapshot.Local.SUBSCRIBED, bridge.drop(),
+                        bridge.inflight() + bridge.backlog(), name + " " + bridge.status() + ": " + bridge.statusReason()))
+                .findFirst();
     }
 
     @Override
-    public CompletableFuture<?> confirm() {
-        return leased.copy();
+    public Configuration current() {
+        return configuration;
     }
 
     @Override
-    public @Nullable String problem() {
-        return null;
+    public boolean isComplete() {
+        return true;
+    }
+
+    @Override
+    public void whenComplete(Runnable task) {
+        task.run();
+    }
+
+    @Override
+    public void addListener(ConfigurationListener listener) {
+        listeners.add(listener);
     }
 
     /** Frees what the operating system would free. Call it after the process has ended. */
     void cleanUp() {
-        logs.closeAll();
+        if (logs != null) {
+            logs.closeAll();
+        }
         List.copyOf(flows.getRegistry().keySet()).forEach(flows::remove);
     }
 }

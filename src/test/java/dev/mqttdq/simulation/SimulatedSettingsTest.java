@@ -35,23 +35,10 @@ class SimulatedSettingsTest {
             "path",
             "proxy");
 
-    /** They do affect delivery, but the model has no retained messages, overflow, failover or lifecycle manager. */
-    private static final Set<String> NOT_MODELLED = Set.of(
-            "enable",
-            "renamed_from",
-            "clientid_prefix",
-            "restore_retained",
-            "remote_retain",
-            "site",
-            "queue.base_dir",
-            "queue.max_total_bytes",
-            "queue.dead_letter_bytes",
-            "fallback_servers",
-            "primary_retry_s",
-            "max_packet_size");
+    
 
-    /** The scenario derives these from its other choices. */
-    private static final Set<String> DERIVED = Set.of("profile_limits", "session_expiry_s");
+    /** The scenario derives these from its other choices, or an operator action sets them. */
+    private static final Set<String> DERIVED = Set.of("profile_limits", "session_expiry_s", "enable", "renamed_from");
 
     @Test
     void everyBridgeSettingIsGeneratedOrListed() throws IOException {
@@ -60,11 +47,11 @@ class SimulatedSettingsTest {
 
     @Test
     void everyRemoteSettingIsGeneratedOrListed() throws IOException {
-        assertCovered("remotes", Scenario.REMOTE_SETTINGS.keySet(), DERIVED);
+        assertCovered("remotes", Scenario.REMOTE_SETTINGS.keySet(), Set.of());
     }
 
     private static void assertCovered(String section, Set<String> generated, Set<String> more) throws IOException {
-        List<String> known = Stream.of(generated, more, IRRELEVANT, NOT_MODELLED)
+        List<String> known = Stream.of(generated, more, IRRELEVANT, DERIVED)
                 .flatMap(Collection::stream)
                 .toList();
         try (InputStream in = SimulatedSettingsTest.class.getResourceAsStream("/api/configuration.schema.json")) {

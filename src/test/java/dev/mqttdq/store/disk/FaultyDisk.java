@@ -39,6 +39,10 @@ final class FaultyDisk implements Disk {
         default void beforeForce(Path file) throws IOException {}
 
         default void beforeDirectorySync(Path directory) throws IOException {}
+
+default void beforeMove(Path source, Path target) throws IOException {}
+
+default void beforeDelete(Path path) throws IOException {}
     }
 
     FaultyDisk() {
@@ -74,7 +78,26 @@ final class FaultyDisk implements Disk {
     }
 
     @Override
-    public long usableBytes(Path directory) {
+public void move(Path source, Path target) throws IOException {
+watcher.beforeMove(source, target);
+Disk.super.move(source, target);
+}
+
+@Override
+public void delete(Path path) throws IOException {
+watcher.beforeDelete(path);
+Disk.super.delete(path);
+}
+
+/** Fails if writes are failing, without counting as a change. */
+void requireWorking() throws IOException {
+if (changes.get() >= failFrom) {
+throw failure();
+}
+}
+
+@Override
+public long usableBytes(Path directory) {
         return usableBytes;
     }
 

@@ -1,55 +1,59 @@
 package dev.mqttdq.store.disk;
 
-import dev.mqttdq.store.LogStore;
-import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.time.InstantSource;
-import java.util.Arrays;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Random;
 import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.Random;
+import java.nio.file.Path;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import dev.mqttdq.store.LogStore;
+import java.util.List;
+import java.time.InstantSource;
+import java.io.IOException;
+import java.util.HashMap;
+import java.nio.file.Files;
+import org.springframework.util.FileSystemUtils;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.config.Configuration;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Arrays;
 
 /**
- * A disk that knows what a power failure would leave of each partition. The files are real, but nothing is really synced: an fsync
- * records a file's content, and a directory fsync its entries. A power failure keeps, drops or tears everything newer.
+ * A disk that knows what a power failure would leave. The files are real, but nothing is really synced: an fsync records a file's
+ * content, and a directory fsync its entries. A power failure keeps, drops or tears everything newer. As on journalling file systems,
+ * a rename between two directories is never applied by half.
  */
 public final class SimulatedDisk {
 
     private static final int PAGE_BYTES = 4096;
 
-    private static final class Inode {
+    private sealed interface Node {}
+
+    private static final class Inode implements Node {
         /** A hard link that keeps the content readable, and the inode number unused, after the file is deleted. */
-        private final Path link;
+        private Path link;
 
         private byte[] synced = new byte[0];
-
-        Inode(Path link) {
-            this.link = link;
-        }
     }
 
-    private record Survivor(Inode inode, byte[] content) {}
+    private static final class Directory implements Node {
+        private Map<String, Node> synced = new TreeMap<>();
+    }
+
+    /** A file with its content, or a directory with its entries, at the moment when the process ended. */
+    private record Survivor(Node node, byte[] content, Map<String, Survivor> entries) {}
 
     private final Path root;
     private final Path links;
     private final Random random;
     private final FaultyDisk disk = new FaultyDisk();
     private final Map<Object, Inode> inodes = new HashMap<>();
-    private final Map<Object, Map<String, Inode>> syncedEntries = new HashMap<>();
-    /** The content of each partition directory when the process ended; null while it runs. */
-    private @Nullable Map<Path, Map<String, Survivor>> survivors;
+    private final Map<Path, Directory> directories = new HashMap<>();
+    /** Null while the process runs. */
+    private @Nullable Survivor image;
 
     private boolean powerFailed;
-
     private int syncsUntilFailure;
     private Runnable beforeLastSync = () -> {};
 
@@ -60,11 +64,6 @@ public final class SimulatedDisk {
         links = scratch;
         disk.watch(new FaultyDisk.Watcher() {
             @Override
-            public void beforeWrite(Path file, long position, ByteBuffer bytes) throws IOException {
-                inode(file);
-            }
-
-            @Override
             public void beforeForce(Path file) throws IOException {
                 if (isAliveAfterCountdown()) {
                     inode(file).synced = Files.readAllBytes(file);
@@ -73,16 +72,49 @@ public final class SimulatedDisk {
 
             @Override
             public void beforeDirectorySync(Path directory) throws IOException {
-                if (isAliveAfterCountdown()) {
-                    syncedEntries.put(key(directory), entries(directory));
+                disk.requireWorking();
+                if (directory.startsWith(root) && isAliveAfterCountdown()) {
+                    directory(directory).synced = entries(directory);
                 }
             }
+
+            @Override
+            public void beforeMove(Path source, Path target) throws IOException {
+                disk.requireWorking();
+                if (image == null) {
+                    moved(source, target);
+                }
+            }
+
+            @Override
+            public void beforeDelete(Path path) throws IOException {
+                disk.requireWorking();
+                directories.remove(path);
+            }
         });
+    }
+
+    private void moved(Path source, Path target) throws IOException {
+        Node node = node(source);
+        if (!source.getParent().equals(target.getParent())) {
+            directory(source.getParent()).synced.values().remove(node);
+            directory(target.getParent()).synced.put(target.getFileName().toString(), node);
+        }
+        for (Path path : List.copyOf(directories.keySet())) {
+            if (path.startsWith(source)) {
+                directories.put(target.resolve(source.relativize(path)), directories.remove(path));
+            }
+        }
     }
 
     /** For one run of the service. */
     public LogStore logs(InstantSource clock) {
         return new DiskLogStore(clock, disk);
+    }
+
+    /** For one run of the service. */
+    public Engine engine(Configuration configuration, InstantSource clock) {
+        return new DiskEngine(configuration, clock, disk);
     }
 
     public void setFull(boolean full) {
@@ -105,10 +137,10 @@ public final class SimulatedDisk {
     }
 
     private boolean isAliveAfterCountdown() {
-        if (survivors == null && syncsUntilFailure > 0 && --syncsUntilFailure == 0) {
+        if (image == null && syncsUntilFailure > 0 && --syncsUntilFailure == 0) {
             beforeLastSync.run();
         }
-        return survivors == null;
+        return image == null;
     }
 
     /** Decides what survives. Later changes to the files do not count. */
@@ -124,33 +156,38 @@ public final class SimulatedDisk {
     private void capture(boolean lossy) {
         syncsUntilFailure = 0;
         powerFailed = lossy;
-        Map<Path, Map<String, Survivor>> image = new TreeMap<>();
-        try (Stream<Path> all = Files.walk(root)) {
-            for (Path directory : all.filter(Files::isDirectory).sorted().toList()) {
-                Map<String, Inode> entries = entries(directory);
-                if (entries.isEmpty()) {
-                    continue;
-                }
-                if (lossy && random.nextInt(4) > 0) {
-                    entries = syncedEntries.getOrDefault(key(directory), Map.of());
-                }
-                Map<String, Survivor> files = new TreeMap<>();
-                for (Map.Entry<String, Inode> entry : entries.entrySet()) {
-                    byte[] cached = Files.readAllBytes(entry.getValue().link);
-                    files.put(
-                            entry.getKey(),
-                            new Survivor(entry.getValue(), lossy ? survivor(entry.getValue().synced, cached) : cached));
-                }
-                image.put(directory, files);
-            }
+        try {
+            image = survivor(directory(root));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        survivors = image;
+    }
+
+    private Survivor survivor(Node node) throws IOException {
+        if (node instanceof Inode file) {
+            byte[] cached = Files.readAllBytes(file.link);
+            return new Survivor(file, powerFailed ? tear(file.synced, cached) : cached, Map.of());
+        }
+        Directory directory = (Directory) node;
+        Map<String, Node> entries = powerFailed && random.nextInt(4) > 0 ? directory.synced : cachedEntries(directory);
+        Map<String, Survivor> survivors = new TreeMap<>();
+        for (Map.Entry<String, Node> entry : entries.entrySet()) {
+            survivors.put(entry.getKey(), survivor(entry.getValue()));
+        }
+        return new Survivor(directory, new byte[0], survivors);
+    }
+
+    private Map<String, Node> cachedEntries(Directory directory) throws IOException {
+        for (Map.Entry<Path, Directory> known : directories.entrySet()) {
+            if (known.getValue().equals(directory)) {
+                return entries(known.getKey());
+            }
+        }
+        return Map.of();
     }
 
     /** The synced content, the cached content, or any mixture of their pages. */
-    private byte[] survivor(byte[] synced, byte[] cached) {
+    private byte[] tear(byte[] synced, byte[] cached) {
         int outcome = random.nextInt(4);
         if (outcome < 3) {
             return outcome == 0 ? cached : synced;
@@ -167,53 +204,54 @@ public final class SimulatedDisk {
 
     /** Replaces the files with the survivors. Close the logs of the dead process first. */
     public void reboot() {
-        Map<Path, Map<String, Survivor>> image = Objects.requireNonNull(survivors);
-        survivors = null;
+        Survivor survivors = Objects.requireNonNull(image);
+        image = null;
+        directories.clear();
         try {
-            for (Map.Entry<Path, Map<String, Survivor>> partition : image.entrySet()) {
-                Path directory = partition.getKey();
-                for (String name : entries(directory).keySet()) {
-                    Files.delete(directory.resolve(name));
-                }
-                Map<Inode, Inode> copies = new HashMap<>();
-                for (Map.Entry<String, Survivor> file : partition.getValue().entrySet()) {
-                    Survivor survivor = file.getValue();
-                    Inode copy = inode(Files.write(directory.resolve(file.getKey()), survivor.content));
-                    copy.synced = powerFailed ? survivor.content : survivor.inode.synced;
-                    copies.put(survivor.inode, copy);
-                }
-                if (powerFailed) {
-                    syncedEntries.put(key(directory), entries(directory));
-                } else {
-                    syncedEntries
-                            .computeIfAbsent(key(directory), any -> new TreeMap<>())
-                            .replaceAll((name, inode) -> copies.getOrDefault(inode, inode));
-                }
-            }
+            FileSystemUtils.deleteRecursively(root);
+            restore(root, survivors);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private Inode inode(Path file) throws IOException {
-        Object key = key(file);
-        Inode known = inodes.get(key);
-        if (known == null) {
-            known = new Inode(Files.createLink(links.resolve(Integer.toString(inodes.size())), file));
-            inodes.put(key, known);
+    private void restore(Path path, Survivor survivor) throws IOException {
+        if (survivor.node instanceof Inode file) {
+            link(Files.write(path, survivor.content), file);
+            file.synced = powerFailed ? survivor.content : file.synced;
+        } else if (survivor.node instanceof Directory directory) {
+            directories.put(Files.createDirectory(path), directory);
+            for (Map.Entry<String, Survivor> entry : survivor.entries.entrySet()) {
+                restore(path.resolve(entry.getKey()), entry.getValue());
+            }
+            directory.synced = powerFailed ? entries(path) : directory.synced;
         }
-        return known;
     }
 
-    /** The files that were written through this disk, by name. */
-    private Map<String, Inode> entries(Path directory) throws IOException {
-        Map<String, Inode> entries = new TreeMap<>();
-        List<Path> files = PartitionDirectory.list(disk, directory, name -> true);
-        for (Path file : files) {
-            Inode inode = inodes.get(key(file));
-            if (inode != null) {
-                entries.put(file.getFileName().toString(), inode);
-            }
+    private Node node(Path path) throws IOException {
+        return Files.isDirectory(path) ? directory(path) : inode(path);
+    }
+
+    private Directory directory(Path path) {
+        return directories.computeIfAbsent(path, any -> new Directory());
+    }
+
+    private Inode inode(Path file) throws IOException {
+        Inode known = inodes.get(key(file));
+        return known == null ? link(file, new Inode()) : known;
+    }
+
+    private Inode link(Path file, Inode inode) throws IOException {
+        inode.link = Files.createLink(links.resolve(Integer.toString(inodes.size())), file);
+        inodes.put(key(file), inode);
+        return inode;
+    }
+
+    /** Without lock files, because reading one would release its lock. */
+    private Map<String, Node> entries(Path directory) throws IOException {
+        Map<String, Node> entries = new TreeMap<>();
+        for (Path path : PartitionDirectory.list(disk, directory, name -> !name.equals(DirectoryLock.FILE))) {
+            entries.put(path.getFileName().toString(), node(path));
         }
         return entries;
     }

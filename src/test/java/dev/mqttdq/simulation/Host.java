@@ -1,0 +1,157 @@
+package dev.mqttdq.simulation;
+
+import java.util.TreeMap;
+import dev.mqttdq.store.StorageException;
+import java.util.Map;
+import org.springframework.integration.dsl.context.IntegrationFlowContext;
+import java.time.Duration;
+import java.util.Deque;
+import java.util.ArrayDeque;
+
+/** The machine that runs the service, and restarts it whenever it ends. */
+final class Host {
+
+    private final World world;
+    private final IntegrationFlowContext flows;
+    /** Actions that block in production. They run one at a time, outside any loop. */
+    private final Deque<Runnable> actions = new ArrayDeque<>();
+    /** A pause lasts until the process ends. */
+    private final Map<String, Long> pausedSince = new TreeMap<>();
+
+    private SimulatedService service;
+    private long storageHangsUntil;
+    private boolean routesChanged;
+
+    Host(World world, IntegrationFlowContext flows) {
+        this.world = world;
+        this.flows = flows;
+        boot();
+    }
+
+    SimulatedService service() {
+        return service;
+    }
+
+    private void boot() {
+        SimulatedService started = new SimulatedService(world, flows, () -> routesChanged);
+        service = started;
+        started.platform.hangStorageUntil(storageHangsUntil);
+        // A hung volume delays the stop. What is sent meanwhile was read before the log was fenced.
+        world.ledger.processStarted(() -> started.ownership.mayPublish() || storageHangsUntil > 0);
+        pausedSince.clear();
+        actions.clear();
+        actions.add(() -> {
+            try {
+                started.start();
+            } catch (StorageException e) {
+                world.trace.fault("the start fails: " + e.getMessage());
+                kill();
+            }
+        });
+    }
+
+    void runFor(Duration limit) {
+        Scheduler scheduler = world.scheduler;
+        long end = scheduler.nanoTime() + limit.toNanos();
+        while (scheduler.nanoTime() < end) {
+            scheduler.runUntil(() -> !actions.isEmpty() || !service.platform.isAlive(), Duration.ofNanos(end - scheduler.nanoTime()));
+            if (!service.platform.isAlive()) {
+                reboot();
+            } else if (!actions.isEmpty()) {
+                try {
+                    actions.remove().run();
+                } catch (SimulatedPlatform.ProcessEnded e) {
+                    world.trace.add("the process ended during an operator action");
+                }
+            }
+        }
+    }
+
+    private void reboot() {
+        service.cleanUp();
+        world.disk.reboot();
+        world.scheduler.runUntil(() -> false, Duration.ofMillis(world.random.nextInt(10_000)));
+        world.trace.fault("the service starts");
+        boot();
+    }
+
+    void kill() {
+        end("the process ends", () -> {
+            world.disk.endProcess();
+            world.links().forEach(Link::cut);
+        });
+    }
+
+    void failPower() {
+        end("the power fails", () -> {
+            world.disk.failPower();
+            world.ledger.powerFailed();
+            world.links().forEach(Link::abandon);
+        });
+    }
+
+    private void end(String event, Runnable effects) {
+        if (service.platform.isAlive()) {
+            world.trace.fault(event);
+            service.platform.close();
+            world.consumers.connect(null);
+            effects.run();
+        }
+    }
+
+    void restart() {
+        actions.add(() -> {
+            service.stop();
+            kill();
+        });
+    }
+
+    void hangStorage(Duration duration) {
+        storageHangsUntil = world.scheduler.nanoTime() + duration.toNanos();
+        service.platform.hangStorageUntil(storageHangsUntil);
+    }
+
+    /** Applies the scenario's latest settings. */
+    void reload() {
+        actions.add(() -> service.reload());
+    }
+
+    /** Also for a bridge or queue that is renamed, removed or disabled. That restarts its counters and may leave a session to end. */
+    void reloadRoutes() {
+        routesChanged = true;
+        pausedSince.clear();
+        reload();
+    }
+
+    boolean haveRoutesChanged() {
+        return routesChanged;
+    }
+
+    void pause(String route) {
+        actions.add(() -> {
+            if (service.pause(route, true)) {
+                pausedSince.putIfAbsent(route, world.scheduler.nanoTime());
+            }
+        });
+    }
+
+    /** Retries, because a pause outlasts the time in which a bridge is disabled. */
+    void resume(String route) {
+        actions.add(() -> {
+            pausedSince.remove(route);
+            if (!service.pause(route, false)) {
+                world.scheduler.after(Duration.ofSeconds(5), () -> resume(route));
+            }
+        });
+    }
+
+    /** Whether the route has been paused for this long, with working storage. */
+    boolean isPausedFor(String route, Duration duration) {
+        return world.scheduler.nanoTime() - duration.toNanos() > Math.max(storageHangsUntil, pausedSince.getOrDefault(route, Long.MAX_VALUE));
+    }
+
+    void shutDown() {
+        service.platform.close();
+        service.cleanUp();
+    }
+}

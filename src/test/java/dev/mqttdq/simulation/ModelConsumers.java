@@ -1,0 +1,109 @@
+package dev.mqttdq.simulation;
+
+import dev.mqttdq.queues.QueueTopic;
+import dev.mqttdq.queues.QueueSubscriptions;
+import org.jspecify.annotations.Nullable;
+import java.util.List;
+import java.time.Duration;
+import java.util.ArrayList;
+import dev.mqttdq.queues.QueueSubscriptions.Answer;
+import dev.mqttdq.queues.QueueSubscriptions.Delivery;
+
+/** The consumers of the message queue, attached where the listener attaches its clients. They respond in order. */
+final class ModelConsumers {
+
+    enum Mode {
+        ACKNOWLEDGING,
+        /** They reject one topic. */
+        REJECTING,
+        SILENT
+    }
+
+    private final Scheduler scheduler;
+    private final Ledger ledger;
+    private final int count;
+    private final Duration processingTime;
+    private final List<Runnable> unsubscribes = new ArrayList<>();
+    private final List<Message> unanswered = new ArrayList<>();
+private @Nullable QueueSubscriptions queues;
+    private Mode mode = Mode.ACKNOWLEDGING;
+    private int connection;
+
+    ModelConsumers(Scheduler scheduler, Ledger ledger, int count, Duration processingTime) {
+        this.scheduler = scheduler;
+        this.ledger = ledger;
+        this.count = count;
+        this.processingTime = processingTime;
+    }
+
+    /** @param next null when the process has ended */
+    void connect(@Nullable QueueSubscriptions next) {
+        queues = next;
+        connection++;
+unanswered.clear();
+        unsubscribes.forEach(Runnable::run);
+        unsubscribes.clear();
+        for (int i = 0; next != null && i < count; i++) {
+            unsubscribes.add(next.subscribe(QueueTopic.parse("$queue/" + Scenario.QUEUE).orElseThrow(), new Client("consumer" + i, connection)));
+        }
+    }
+
+    /** A message that a consumer leaves unanswered counts as a failed attempt, and is overtaken like a rejected one. */
+void reconnect() {
+unanswered.forEach(ledger::rejected);
+        connect(queues);
+    }
+
+    void setMode(Mode next) {
+        if (mode == Mode.SILENT) {
+            reconnect();
+        }
+        mode = next;
+    }
+
+    boolean areHealthy() {
+        return mode == Mode.ACKNOWLEDGING;
+    }
+
+    private final class Client implements QueueSubscriptions.Subscriber {
+        private final String clientId;
+        private final int since;
+
+        Client(String clientId, int since) {
+            this.clientId = clientId;
+            this.since = since;
+        }
+
+        @Override
+        public String clientId() {
+            return clientId;
+        }
+
+        @Override
+        public Answer offer(Delivery delivery, Runnable roomAgain) {
+            if (since != connection) {
+                return Answer.NO_ROOM;
+            }
+            Message message = ledger.of(delivery.message().payload());
+            ledger.published(message);
+unanswered.add(message);
+            scheduler.after(processingTime, () -> {
+                if (since == connection && mode != Mode.SILENT) {
+                    respond(message, delivery);
+                }
+            });
+            return Answer.SENT;
+        }
+
+        private void respond(Message message, Delivery delivery) {
+unanswered.remove(message);
+            boolean accepted = mode != Mode.REJECTING || !message.topic.endsWith("/t1");
+            if (accepted) {
+                ledger.delivered(message, delivery.message().topic());
+            } else {
+                ledger.rejected(message);
+            }
+            delivery.answer().accept(accepted);
+        }
+    }
+}
