@@ -568,22 +568,12 @@
                 <data>
                   <type>file</type>
                   <src>packaging/bridges.conf</src>
-                  <dst>/etc/mqtt-dq/bridges.conf</dst>
-                  <conffile>true</conffile>
-                  <mapper>
-                    <type>perm</type>
-                    <filemode>640</filemode>
-                  </mapper>
+                  <dst>/opt/mqtt-dq/examples/bridges.conf</dst>
                 </data>
                 <data>
                   <type>file</type>
                   <src>packaging/environment</src>
-                  <dst>/etc/mqtt-dq/environment</dst>
-                  <conffile>true</conffile>
-                  <mapper>
-                    <type>perm</type>
-                    <filemode>600</filemode>
-                  </mapper>
+                  <dst>/opt/mqtt-dq/examples/environment</dst>
                 </data>
                 <data>
                   <type>file</type>

@@ -43,7 +43,7 @@ public final class VersionedFile {
         if (Files.exists(path.resolveSibling(CONFIG_MAP_DATA), LinkOption.NOFOLLOW_LINKS)) {
             return Optional.of(path + " is mounted from a ConfigMap or Secret: change it there");
         }
-        if ((Files.exists(path) && !Files.isWritable(path)) || !Files.isWritable(directory(path))) {
+        if ((Files.exists(path) && !Files.isWritable(path)) || !isInWritableDirectory()) {
             return Optional.of(path + " is not writable for this service: edit the file at its source");
         }
         return Optional.empty();
@@ -69,6 +69,15 @@ public final class VersionedFile {
             return Optional.of(Files.readString(backup(target(), number)));
         } catch (IOException e) {
             return Optional.empty();
+        }
+    }
+
+    /** A link is not replaced; its target is. */
+    private boolean isInWritableDirectory() {
+        try {
+            return Files.isWritable(directory(target()));
+        } catch (IOException danglingLink) {
+            return false;
         }
     }
 

@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Chromium, led by a script of {@code src/test/ui}. */
-final class Browser {
+public final class Browser {
 
     private static final Path SCRIPTS = Path.of("src/test/ui").toAbsolutePath();
     private static final Path PICTURES = Path.of("target/page").toAbsolutePath();
@@ -26,7 +26,7 @@ final class Browser {
     private Browser() {}
 
     /** Needs Chromium, Node.js and {@code npm ci} in {@code src/test/ui}; skips the tests where one is missing. */
-    static void assumeThere() {
+    public static void assumeThere() {
         chromium();
         Programs.require("node");
         Programs.assumeInstalled(Files.isDirectory(SCRIPTS.resolve("node_modules/playwright-core")), "playwright-core");
@@ -42,8 +42,14 @@ final class Browser {
      * @param stage sets up what the script asks for by name, and tells it something about that
      */
     static void run(String script, int port, UnaryOperator<String> stage) throws IOException, InterruptedException {
+        run(script, port, ApiTest.USER, ApiTest.PASSWORD, stage);
+    }
+
+    /** The same with other credentials. */
+    public static void run(String script, int port, String user, String password, UnaryOperator<String> stage)
+            throws IOException, InterruptedException {
         ProcessBuilder node = new ProcessBuilder(
-                        "node", script, "http://localhost:" + port, ApiTest.USER, ApiTest.PASSWORD, PICTURES.toString())
+                        "node", script, "http://localhost:" + port, user, password, PICTURES.toString())
                 .directory(SCRIPTS.toFile())
                 .redirectErrorStream(true);
         node.environment().put("CHROMIUM", chromium().toString());

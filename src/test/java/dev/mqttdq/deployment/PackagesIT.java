@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.marcnuri.helm.Helm;
+import dev.mqttdq.api.Browser;
 import dev.mqttdq.manual.ManualPage;
+import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.MessageLog;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
@@ -34,6 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 @RequiresPrograms({"mosquitto", "tar"})
 class PackagesIT {
+
+    private static final String AS_SERVICE = "setpriv --reuid mqtt-dq --regid mqtt-dq --init-groups ";
 
     private final Mosquitto local = Mosquitto.builder().build();
     private final Mosquitto remote =
@@ -154,10 +158,18 @@ class PackagesIT {
         run(0, "dpkg --force-depends -i /earlier.deb; echo '# edited' >> /etc/mqtt-dq/bridges.conf");
         assertThat(run(0, "dpkg-query -Wf '${Version}' mqtt-dq")).isEqualTo("0.1.0~SNAPSHOT");
 
+        String files = "cd /etc/mqtt-dq; ls; stat -c '%U:%G %a %F' . *; cat *";
+        String before = run(0, files);
+
         run(0, "dpkg --force-depends --refuse-downgrade -i /mqtt-dq.deb");
 
         assertThat(run(0, "mqtt-dq version")).startsWith("mqtt-dq " + VersionTest.projectVersion() + " ");
         assertThat(run(0, "cat /etc/mqtt-dq/bridges.conf")).endsWith("# edited\n");
+        assertThat(run(0, files)).isEqualTo(before);
+
+        run(0, ManualPage.read(Path.of("docs/install/systemd.md")).blocks("sh").get(2));
+        assertOnlyTheConfigurationIsWritable();
+        run(0, "dpkg --purge mqtt-dq; test ! -e /etc/mqtt-dq");
     }
 
     @Test
@@ -166,19 +178,15 @@ class PackagesIT {
         enterDisposableSystem();
 
         run(0, "dpkg --force-depends -i /mqtt-dq.deb");
-        assertThat(run(0, "stat -c '%U:%G %a' /var/lib/mqtt-dq /etc/mqtt-dq/bridges.conf /etc/mqtt-dq/environment")
+        assertThat(run(0, "stat -Lc '%U:%G %a' /var/lib/mqtt-dq /etc/mqtt-dq/bridges.conf /etc/mqtt-dq/environment")
                         .lines())
-                .containsExactly("mqtt-dq:mqtt-dq 700", "root:mqtt-dq 640", "root:root 600");
+                .containsExactly("mqtt-dq:mqtt-dq 700", "mqtt-dq:mqtt-dq 640", "root:root 600");
         assertThat(run(0, "grep mqtt-dq /systemctl.log").lines()).containsExactly("try-restart mqtt-dq.service");
 
         assertHasManualAndMonitoring("/opt/mqtt-dq");
         assertCommandsReadTheServiceEnvironment();
 
-        String command = run(0, "cat /usr/lib/systemd/system/mqtt-dq.service")
-                .replace("\\\n", "")
-                .replaceFirst("(?s).*\nExecStart=([^\n]*).*", "$1");
-        importStartAndVerify(
-                "/etc/mqtt-dq/bridges.conf", "setpriv --reuid mqtt-dq --regid mqtt-dq --init-groups " + command);
+        importStartAndVerify("/etc/mqtt-dq/bridges.conf", serviceCommand());
 
         String data = run(0, "find /var/lib/mqtt-dq -type f | sort");
         run(0, "dpkg --force-depends -i /mqtt-dq.deb; dpkg --remove mqtt-dq; test ! -e /usr/bin/mqtt-dq");
@@ -187,6 +195,65 @@ class PackagesIT {
         assertThat(run(0, "find /var/lib/mqtt-dq -type f -user mqtt-dq | sort"))
                 .isNotEmpty()
                 .isEqualTo(data);
+    }
+
+    @Test
+    @RequiresPrograms({"dpkg", "unshare", "nsenter", "setpriv"})
+    void newDebianInstallationGetsFromTheFirstRunToAVerifiedMessage() throws Exception {
+        Browser.assumeThere();
+        CertificateAuthority authority = CertificateAuthority.create(directory, "ca");
+        enterDisposableSystem();
+        assertThat(run(0, "dpkg --force-depends -i /mqtt-dq.deb")).contains("/etc/mqtt-dq/environment");
+        assertOnlyTheConfigurationIsWritable();
+        run(0, "cat > /etc/mqtt-dq/ca.crt <<'END'\n" + Files.readString(authority.certificate()) + "\nEND");
+        String password = run(0, "sed -n 's/^SPRING_SECURITY_USER_PASSWORD=//p' /etc/mqtt-dq/environment")
+                .strip();
+        assertThat(password).matches("[0-9a-f]{32}");
+        Process service = startService("env $(grep -v '^#' /etc/mqtt-dq/environment) " + serviceCommand());
+
+        try (Mosquitto cloud = Mosquitto.builder()
+                .user("site", "remote-secret")
+                .tls(authority.issue("localhost"))
+                .build()) {
+            cloud.start();
+            Browser.run(
+                    "first-run.mjs",
+                    ports.get(0),
+                    "user",
+                    password,
+                    stage -> "localhost:%d\n%s\n/etc/mqtt-dq/ca.crt".formatted(cloud.tlsPort(), local.address()));
+
+            assertThat(run(0, "unset SPRING_SECURITY_USER_PASSWORD; mqtt-dq status"))
+                    .contains("Status: ok", "to-cloud");
+            assertThat(cloud.log()).containsPattern(" as dq-[0-9a-f]{8}-to-cloud-0 \\(p5");
+        }
+        assertThat(run(0, "cat /etc/mqtt-dq/bridges.conf"))
+                .contains("defaults = v2", "remote-secret", "queues.listener.address = \"127.0.0.1\"");
+        // The kernel lists 127.0.0.1 as 0100007F, and the state LISTEN as 0A.
+        for (int port : ports) {
+            assertThat(run(0, "cat /proc/net/tcp*")).containsPattern("0100007F:%04X 0+:0000 0A".formatted(port));
+        }
+
+        service.destroy();
+        service.onExit().join();
+        run(0, "ls /etc/mqtt-dq/writable/*.bak; dpkg --purge mqtt-dq");
+        assertThat(run(0, "ls -A /etc/mqtt-dq").lines()).containsExactly("ca.crt");
+        run(1, "grep -r -e remote-secret -e " + password + " /var/lib/mqtt-dq");
+    }
+
+    /** The unit's command, run as its user. */
+    private String serviceCommand() throws IOException {
+        return AS_SERVICE
+                + run(0, "cat /usr/lib/systemd/system/mqtt-dq.service")
+                        .replace("\\\n", "")
+                        .replaceFirst("(?s).*\nExecStart=([^\n]*).*", "$1");
+    }
+
+    /** Root reads the environment file, so the service must not be able to change or replace it. */
+    private void assertOnlyTheConfigurationIsWritable() throws IOException {
+        assertThat(run(0, AS_SERVICE + "find /etc/mqtt-dq /opt/mqtt-dq ! -type l -writable")
+                        .lines())
+                .containsExactly("/etc/mqtt-dq/writable", "/etc/mqtt-dq/writable/bridges.conf");
     }
 
     /** A stand-in for Java prints the variables that the launcher passes. */
