@@ -1,7 +1,9 @@
 package dev.mqttdq;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -16,11 +18,20 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
+import dev.mqttdq.loop.EventLoop;
+import java.nio.file.Files;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -97,16 +108,34 @@ class ArchitectureTest {
                 .callMethod(System.class, "currentTimeMillis")
                 .orShould()
                 .callMethod(System.class, "nanoTime")),
-        /** The simulation replaces these classes, so the rest of the data path must not go around them. */
-        THE_DATA_PATH_GETS_RANDOMNESS_AND_SOCKETS_FROM_ITS_PLATFORM(root -> noClasses()
-                .that()
-                .resideInAnyPackage(
-                        root + ".ingress..", root + ".egress..", root + ".bridge..", root + ".loop..", root + ".mqtt")
-                .and()
-                .doNotHaveSimpleName("NioPlatform")
+        /** The simulation replaces the seams, so the rest of the data path must not go around them. */
+        THE_DATA_PATH_GETS_RANDOMNESS_AND_SOCKETS_FROM_ITS_PLATFORM(root -> dataPath(root)
                 .should()
                 .dependOnClassesThat()
-                .haveNameMatching("java.util.(concurrent.ThreadLocal)?Random|io.netty.channel.(socket.)?nio..*")),
+                .haveNameMatching("java.util.(concurrent.ThreadLocal)?Random|io.netty.channel.(socket.)?nio..*")
+                .orShould()
+                .callMethod(RandomGenerator.class, "getDefault")),
+        THE_DATA_PATH_GETS_THREADS_AND_TIMERS_FROM_ITS_PLATFORM(root -> dataPath(root)
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(
+                        "java.util.concurrent.(Executors|.*ThreadPoolExecutor|ForkJoinPool|CountDownLatch)|java.util.Timer")
+                .orShould()
+                .callConstructorWhere(target(owner(type(Thread.class))))
+                .orShould()
+                .callConstructor(EventLoop.class, String.class, LongSupplier.class)
+                .orShould()
+                .callMethodWhere(calls(CompletableFuture.class, "orTimeout|completeOnTimeout|delayedExecutor"))),
+        THE_DATA_PATH_GETS_ITS_WALL_CLOCK_FROM_OUTSIDE(root -> dataPath(root)
+                .should()
+                .callMethodWhere(calls(Instant.class, "now")
+                        .or(calls(InstantSource.class, "system"))
+                        .or(calls(Clock.class, "system.*")))),
+        FILES_ARE_CHANGED_THROUGH_THE_DISK(root -> noClasses()
+                .that()
+                .resideInAPackage(root + ".store..")
+                .should()
+                .callMethodWhere(calls(Files.class, "move|copy|delete.*|list|create.*|write.*|newOutputStream"))),
         NOBODY_SLEEPS(root -> noClasses()
                 .should()
                 .callMethodWhere(calls(Thread.class, "sleep"))
@@ -125,8 +154,27 @@ class ArchitectureTest {
         }
     }
 
-    private static DescribedPredicate<JavaCall<?>> calls(Class<?> type, String method) {
-        return target(name(method)).and(target(owner(name(type.getName()))));
+    /** @param methods a regular expression */
+    private static DescribedPredicate<JavaCall<?>> calls(Class<?> type, String methods) {
+        return target(nameMatching(methods)).and(target(owner(name(type.getName()))));
+    }
+
+    /** Without the seams themselves, the Spring wiring, status messages, and what only serves clusters or an operator. */
+    private static GivenClassesConjunction dataPath(String root) {
+        return noClasses()
+                .that()
+                .resideInAnyPackage(
+                        root + ".ingress..",
+                        root + ".egress..",
+                        root + ".bridge..",
+                        root + ".lifecycle..",
+                        root + ".queues",
+                        root + ".store",
+                        root + ".store.disk..",
+                        root + ".mqtt")
+                .and()
+                .haveNameNotMatching(
+                        ".*[.](NioPlatform|StoreThreads|BridgeConfiguration|QueueConfiguration|ScaleDown|StoredMessages|StatusMessages|Relay|SharedSubscriptionProbe)([$].*)?");
     }
 
     private static ArchRule onlyIn(String home, String library) {

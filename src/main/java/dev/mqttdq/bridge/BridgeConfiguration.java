@@ -31,11 +31,20 @@ class BridgeConfiguration {
             MeterRegistry meters,
             LongSupplier nanoTime,
             Network network) {
-return manager(configurations, engine, queues, flows, clock, InstantSource.system(), meters, nanoTime, network);
-}
+        return manager(configurations, engine, queues, flows, clock, InstantSource.system(), meters, nanoTime, network);
+    }
 
-static BridgeManager manager(ActiveConfiguration configurations, Engine engine, PartitionQueues queues, Flows flows, InstantSource clock, InstantSource systemClock, MeterRegistry meters, LongSupplier nanoTime, Network network) {
-BridgeContext context = new BridgeContext(
+    static BridgeManager manager(
+            ActiveConfiguration configurations,
+            Engine engine,
+            PartitionQueues queues,
+            Flows flows,
+            InstantSource clock,
+            InstantSource systemClock,
+            MeterRegistry meters,
+            LongSupplier nanoTime,
+            Network network) {
+        BridgeContext context = new BridgeContext(
                 (directory, id, settings, counters) -> queues.begin(directory, id, settings, counters, false),
                 engine,
                 new SessionStore(engine.catalog(), "local-sessions.properties"),
@@ -49,7 +58,8 @@ BridgeContext context = new BridgeContext(
                 new SourceSessions(
                         configurations::current,
                         bridge -> engine.ownership().isLocal(engine.bridgeLogs().root(bridge))),
-                network.platform().newThreads("bridge-cleanup"), systemClock);
+                network.platform().newThreads("bridge-cleanup"),
+                systemClock);
         return new BridgeManager(configurations, context, Times.DEFAULT);
     }
 

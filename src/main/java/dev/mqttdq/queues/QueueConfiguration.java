@@ -20,7 +20,7 @@ class QueueConfiguration {
 
     @Bean
     QueueRegistry queueRegistry(ActiveConfiguration configurations, Catalog catalog) {
-return QueueRegistry.open(catalog, configurations.current().queues());
+        return QueueRegistry.open(catalog, configurations.current().queues());
     }
 
     @Bean
@@ -34,11 +34,20 @@ return QueueRegistry.open(catalog, configurations.current().queues());
             Network network,
             QueueRegistry registry,
             Instances instances) {
-return manager(configurations, engine, partitions, flows, clock, nanoTime, network, registry, instances);
-}
+        return manager(configurations, engine, partitions, flows, clock, nanoTime, network, registry, instances);
+    }
 
-static QueueManager manager(ActiveConfiguration configurations, Engine engine, PartitionQueues partitions, Flows flows, InstantSource clock, LongSupplier nanoTime, Network network, QueueRegistry registry, Instances instances) {
-Configuration configuration = configurations.current();
+    static QueueManager manager(
+            ActiveConfiguration configurations,
+            Engine engine,
+            PartitionQueues partitions,
+            Flows flows,
+            InstantSource clock,
+            LongSupplier nanoTime,
+            Network network,
+            QueueRegistry registry,
+            Instances instances) {
+        Configuration configuration = configurations.current();
 
         return new QueueManager(
                 configurations,

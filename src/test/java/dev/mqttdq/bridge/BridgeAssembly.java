@@ -1,21 +1,28 @@
 package dev.mqttdq.bridge;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import dev.mqttdq.store.PartitionQueues;
-import dev.mqttdq.mqtt.Network;
-import java.util.function.LongSupplier;
-import dev.mqttdq.lifecycle.LifecycleManager;
-import java.time.InstantSource;
-import dev.mqttdq.lifecycle.Flows;
-import dev.mqttdq.store.Engine;
 import dev.mqttdq.config.reload.ActiveConfiguration;
+import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.lifecycle.LifecycleManager;
+import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.PartitionQueues;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.InstantSource;
+import java.util.function.LongSupplier;
 
 /** The package-private bridge manager, for the simulation. */
 public record BridgeAssembly(LifecycleManager<?> lifecycle, BridgeOperations operations) {
 
     public static BridgeAssembly of(
-            ActiveConfiguration configuration, Engine engine, PartitionQueues queues, Flows flows, Network network, LongSupplier nanoTime, InstantSource clock) {
-        BridgeManager manager = BridgeConfiguration.manager(configuration, engine, queues, flows, clock, clock, new SimpleMeterRegistry(), nanoTime, network);
+            ActiveConfiguration configuration,
+            Engine engine,
+            PartitionQueues queues,
+            Flows flows,
+            Network network,
+            LongSupplier nanoTime,
+            InstantSource clock) {
+        BridgeManager manager = BridgeConfiguration.manager(
+                configuration, engine, queues, flows, clock, clock, new SimpleMeterRegistry(), nanoTime, network);
         return new BridgeAssembly(manager, manager);
     }
 }

@@ -1,22 +1,34 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.config.reload.ActiveConfiguration;
+import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.lifecycle.LifecycleManager;
+import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.store.Engine;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.testkit.OneInstance;
-import dev.mqttdq.mqtt.Network;
-import java.util.function.LongSupplier;
-import dev.mqttdq.lifecycle.LifecycleManager;
 import java.time.InstantSource;
-import dev.mqttdq.lifecycle.Flows;
-import dev.mqttdq.store.Engine;
-import dev.mqttdq.config.reload.ActiveConfiguration;
+import java.util.function.LongSupplier;
 
 /** The package-private queue manager, for the simulation. */
-public record QueueAssembly(LifecycleManager<?> lifecycle, MessageQueues operations, QueueSubscriptions subscriptions, Runnable quiesce) {
+public record QueueAssembly(
+        LifecycleManager<?> lifecycle, MessageQueues operations, QueueSubscriptions subscriptions, Runnable quiesce) {
 
     public static QueueAssembly of(
-            ActiveConfiguration configuration, Engine engine, PartitionQueues partitions, Flows flows, Network network, LongSupplier nanoTime, InstantSource clock) {
-        QueueRegistry registry = new QueueRegistry(engine.catalog(), QueueRegistry.KEY, configuration.current().queues(), () -> "%016x".formatted(network.random().nextLong()));
-        QueueManager manager = QueueConfiguration.manager(configuration, engine, partitions, flows, clock, nanoTime, network, registry, new OneInstance());
+            ActiveConfiguration configuration,
+            Engine engine,
+            PartitionQueues partitions,
+            Flows flows,
+            Network network,
+            LongSupplier nanoTime,
+            InstantSource clock) {
+        QueueRegistry registry = new QueueRegistry(
+                engine.catalog(),
+                QueueRegistry.KEY,
+                configuration.current().queues(),
+                () -> "%016x".formatted(network.random().nextLong()));
+        QueueManager manager = QueueConfiguration.manager(
+                configuration, engine, partitions, flows, clock, nanoTime, network, registry, new OneInstance());
         return new QueueAssembly(manager, manager, manager, manager::quiesce);
     }
 }

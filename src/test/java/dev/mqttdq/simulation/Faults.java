@@ -1,18 +1,41 @@
 package dev.mqttdq.simulation;
 
 import dev.mqttdq.store.disk.SimulatedDisk;
-import java.util.Random;
-import java.util.List;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
 
 /** Injects random faults and operator actions. Each ends by itself. */
 final class Faults {
 
     private enum Fault {
-        CUT, OUTAGE, SILENT_LINK, ONE_WAY_LINK, BROKER_RESTART, FOREIGN_CLIENT, DENIED_TOPIC, POISON, CONSUMER_RECONNECT, CONSUMER_REJECTS, CONSUMER_HANGS,
-        DISK_FULL, DISK_FAILURE, DISK_HANG, KILL, KILL_IN_WRITE, POWER_FAILURE, POWER_FAILURE_IN_WRITE, LEASE_LOSS, RESTART, RELOAD, RENAME, REMOVE, DISABLE, PAUSE
+        CUT,
+        OUTAGE,
+        SILENT_LINK,
+        ONE_WAY_LINK,
+        BROKER_RESTART,
+        FOREIGN_CLIENT,
+        DENIED_TOPIC,
+        POISON,
+        CONSUMER_RECONNECT,
+        CONSUMER_REJECTS,
+        CONSUMER_HANGS,
+        DISK_FULL,
+        DISK_FAILURE,
+        DISK_HANG,
+        KILL,
+        KILL_IN_WRITE,
+        POWER_FAILURE,
+        POWER_FAILURE_IN_WRITE,
+        LEASE_LOSS,
+        RESTART,
+        RELOAD,
+        RENAME,
+        REMOVE,
+        DISABLE,
+        PAUSE
     }
 
     private final World world;
@@ -47,17 +70,20 @@ final class Faults {
             return;
         }
         Fault fault = world.pick(kinds);
-        int port = world.pick(List.of(Scenario.LOCAL_PORT, Scenario.REMOTE_PORT, Scenario.REMOTE_PORT, Scenario.REMOTE_PORT));
+        int port = world.pick(
+                List.of(Scenario.LOCAL_PORT, Scenario.REMOTE_PORT, Scenario.REMOTE_PORT, Scenario.REMOTE_PORT));
         Link link = world.link(port);
         ModelBroker broker = port == Scenario.LOCAL_PORT ? world.local : world.remote;
         String route = world.pick(scenario.routes());
         String bridge = route.equals(Scenario.QUEUE) ? "up1" : route;
         Duration duration = Duration.ofMillis(random.nextInt(world.pick(List.of(2_000, 20_000, 150_000))));
-        world.trace.fault("%s (where it applies: %s, %s, %d ms)".formatted(fault, broker.name, route, duration.toMillis()));
+        world.trace.fault(
+                "%s (where it applies: %s, %s, %d ms)".formatted(fault, broker.name, route, duration.toMillis()));
         world.ledger.allowDuplicates();
         SimulatedDisk disk = world.disk;
         switch (fault) {
-            case CUT -> world.links().stream().filter(any -> any.leadsTo(broker)).forEach(Link::cut);
+            case CUT ->
+                world.links().stream().filter(any -> any.leadsTo(broker)).forEach(Link::cut);
             case OUTAGE -> impair(link, Link.State.REFUSING, duration);
             case SILENT_LINK -> impair(link, Link.State.SILENT, duration);
             case ONE_WAY_LINK -> impair(link, Link.State.ONE_WAY, duration);
@@ -83,7 +109,8 @@ final class Faults {
             case LEASE_LOSS -> host.service().ownership.lose(duration);
             case RESTART -> host.restart();
             case RELOAD -> {
-                // A documented limit: a poison message that is the last one in the former partitions has no control message.
+                // A documented limit: a poison message that is the last one in the former partitions has no control
+                // message.
                 scenario.chooseAgain(route, kinds.contains(Fault.POISON));
                 host.reload();
             }
@@ -91,17 +118,19 @@ final class Faults {
                 scenario.rename(route);
                 host.reloadRoutes();
             }
-            case REMOVE -> during(duration, on -> {
-                scenario.setRemoved(bridge, on);
-                host.reloadRoutes();
-            });
-            case DISABLE -> during(duration, on -> {
-                if (on) {
-                    world.ledger.disabled(bridge);
-                }
-                scenario.setDisabled(bridge, on);
-                host.reloadRoutes();
-            });
+            case REMOVE ->
+                during(duration, on -> {
+                    scenario.setRemoved(bridge, on);
+                    host.reloadRoutes();
+                });
+            case DISABLE ->
+                during(duration, on -> {
+                    if (on) {
+                        world.ledger.disabled(bridge);
+                    }
+                    scenario.setDisabled(bridge, on);
+                    host.reloadRoutes();
+                });
             case PAUSE -> {
                 host.pause(route);
                 world.scheduler.after(duration, () -> host.resume(route));

@@ -1,12 +1,12 @@
 package dev.mqttdq.simulation;
 
-import java.util.TreeMap;
 import dev.mqttdq.store.StorageException;
-import java.util.Map;
-import org.springframework.integration.dsl.context.IntegrationFlowContext;
 import java.time.Duration;
-import java.util.Deque;
 import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.TreeMap;
+import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
 /** The machine that runs the service, and restarts it whenever it ends. */
 final class Host {
@@ -54,7 +54,9 @@ final class Host {
         Scheduler scheduler = world.scheduler;
         long end = scheduler.nanoTime() + limit.toNanos();
         while (scheduler.nanoTime() < end) {
-            scheduler.runUntil(() -> !actions.isEmpty() || !service.platform.isAlive(), Duration.ofNanos(end - scheduler.nanoTime()));
+            scheduler.runUntil(
+                    () -> !actions.isEmpty() || !service.platform.isAlive(),
+                    Duration.ofNanos(end - scheduler.nanoTime()));
             if (!service.platform.isAlive()) {
                 reboot();
             } else if (!actions.isEmpty()) {
@@ -147,7 +149,8 @@ final class Host {
 
     /** Whether the route has been paused for this long, with working storage. */
     boolean isPausedFor(String route, Duration duration) {
-        return world.scheduler.nanoTime() - duration.toNanos() > Math.max(storageHangsUntil, pausedSince.getOrDefault(route, Long.MAX_VALUE));
+        return world.scheduler.nanoTime() - duration.toNanos()
+                > Math.max(storageHangsUntil, pausedSince.getOrDefault(route, Long.MAX_VALUE));
     }
 
     void shutDown() {

@@ -1,16 +1,16 @@
 package dev.mqttdq.simulation;
 
-import java.util.Set;
 import dev.mqttdq.store.PartitionLog;
-import java.util.Map;
-import java.util.List;
-import java.util.HashSet;
-import java.util.HashMap;
-import java.util.function.Function;
 import java.time.Duration;
-import java.util.function.BooleanSupplier;
-import java.util.Arrays;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /** The delivery guarantees as code. It sees each message at the source, in the store and at the destination. */
 final class Ledger {
@@ -27,7 +27,7 @@ final class Ledger {
     private final Map<String, Integer> lastStored = new HashMap<>();
     private final Map<String, Long> lastExplained = new HashMap<>();
     /** The messages that this process has settled. */
-private final Set<Message> settled = new HashSet<>();
+    private final Set<Message> settled = new HashSet<>();
     /** Topics to which one of the documented exceptions from ordering applies. */
     private final Set<String> unordered = new HashSet<>();
     /** Bridges that were disabled and have not subscribed again yet. */
@@ -143,7 +143,10 @@ private final Set<Message> settled = new HashSet<>();
                 || (faulty && !route.keepsDeadLetters());
         // A redelivery or a retained copy replaces its own first copy.
         boolean replacedByCopy = mayBeReplaced && (faulty || isRepeated(message));
-        require(!message.isPending() || replacedByCopy, "%s was settled, but neither delivered nor dead-lettered", message);
+        require(
+                !message.isPending() || replacedByCopy,
+                "%s was settled, but neither delivered nor dead-lettered",
+                message);
     }
 
     private boolean isRepeated(Message message) {
@@ -161,7 +164,11 @@ private final Set<Message> settled = new HashSet<>();
             require(faulty || isRepeated(message), "%s was duplicated although nothing had failed", message);
         } else if (!message.excused) {
             int last = highestDelivered.merge(message.topic, message.id, Math::max);
-            require(last == message.id || unordered.contains(message.topic), "%s was delivered after #%d", message, last);
+            require(
+                    last == message.id || unordered.contains(message.topic),
+                    "%s was delivered after #%d",
+                    message,
+                    last);
         }
     }
 
@@ -197,14 +204,17 @@ private final Set<Message> settled = new HashSet<>();
     }
 
     /** The number of messages that this process has settled without a delivery. */
-long dropped(String route) {
-return settled.stream().filter(message -> message.route.equals(route) && message.deliveries == 0).count();
-}
+    long dropped(String route) {
+        return settled.stream()
+                .filter(message -> message.route.equals(route) && message.deliveries == 0)
+                .count();
+    }
 
     /** Whether an older message has overwritten this current value at the destination, without a documented cause. */
     boolean isOverwritten(Message current) {
         Message last = lastDelivered.get(current.topic);
-        boolean mayBeReordered = unordered.contains(current.topic) && !routes.apply(current.route).keepsLatest();
+        boolean mayBeReordered = unordered.contains(current.topic)
+                && !routes.apply(current.route).keepsLatest();
         return current.deliveries > 0 && !current.excused && !mayBeReordered && !current.equals(last);
     }
 

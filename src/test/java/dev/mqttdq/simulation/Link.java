@@ -37,10 +37,10 @@ final class Link {
     }
 
     boolean leadsTo(ModelBroker other) {
-return broker.equals(other);
-}
+        return broker.equals(other);
+    }
 
-/** Null if the connection is refused. */
+    /** Null if the connection is refused. */
     @Nullable
     Connection connect(Endpoint client) {
         if (state == State.REFUSING) {

@@ -7,15 +7,15 @@ import java.util.Arrays;
 final class Message {
 
     /** The last level of the topics on which devices publish with the retain flag. */
-static final String RETAINED_TOPIC = "state";
+    static final String RETAINED_TOPIC = "state";
 
-private static final int ID_DIGITS = 8;
+    private static final int ID_DIGITS = 8;
 
     final int id;
     final String route;
     final String topic;
     final int qos;
-    final int bytes;
+    private final byte[] payload;
     /** The destination closes the connection when it receives this message. */
     final boolean poison;
 
@@ -38,16 +38,15 @@ private static final int ID_DIGITS = 8;
         this.route = route;
         this.topic = topic;
         this.qos = qos;
-        this.bytes = Math.max(bytes, ID_DIGITS);
+        payload = new byte[Math.max(bytes, ID_DIGITS)];
+        Arrays.fill(payload, (byte) id);
+        byte[] digits = "%08d".formatted(id).getBytes(StandardCharsets.US_ASCII);
+        System.arraycopy(digits, 0, payload, payload.length - ID_DIGITS, ID_DIGITS);
         this.poison = poison;
         this.publishedAt = publishedAt;
     }
 
     byte[] payload() {
-        byte[] payload = new byte[bytes];
-        Arrays.fill(payload, (byte) id);
-        byte[] digits = "%08d".formatted(id).getBytes(StandardCharsets.US_ASCII);
-        System.arraycopy(digits, 0, payload, bytes - ID_DIGITS, ID_DIGITS);
         return payload;
     }
 
@@ -57,10 +56,10 @@ private static final int ID_DIGITS = 8;
     }
 
     boolean isRetained() {
-return topic.endsWith("/" + RETAINED_TOPIC);
-}
+        return topic.endsWith("/" + RETAINED_TOPIC);
+    }
 
-boolean isPending() {
+    boolean isPending() {
         return guaranteed && deliveries == 0 && !excused;
     }
 

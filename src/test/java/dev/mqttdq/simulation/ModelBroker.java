@@ -18,10 +18,10 @@ final class ModelBroker {
      *
      * @param copy whether it is a retained message that is sent because of a SUBSCRIBE
      */
-record Outgoing(Message message, int qos, Subscription subscription, boolean copy) {}
+    record Outgoing(Message message, int qos, Subscription subscription, boolean copy) {}
 
-/** @param identifier 0 for none */
-record Subscription(int qos, int identifier, boolean retainAsPublished) {}
+    /** @param identifier 0 for none */
+    record Subscription(int qos, int identifier, boolean retainAsPublished) {}
 
     /** An incoming message, which for QoS 2 is delivered only at PUBREL. */
     record Incoming(String topic, byte[] payload) {}
@@ -51,7 +51,7 @@ record Subscription(int qos, int identifier, boolean retainAsPublished) {}
     private final Map<String, Session> sessions = new TreeMap<>();
     private final List<ModelConnection> connections = new ArrayList<>();
     private final Map<String, Message> retained = new TreeMap<>();
-private int accepted;
+    private int accepted;
     /** The ACL denies the topics with this suffix; null for none. Only MQTT 5 is affected, as older versions lose such messages. */
     @Nullable
     String deniedSuffix;
@@ -101,12 +101,12 @@ private int accepted;
 
     /** A device publishes. */
     void publish(Message message) {
-if (message.isRetained()) {
-retained.put(message.topic, message);
-}
+        if (message.isRetained()) {
+            retained.put(message.topic, message);
+        }
         for (Session session : sessions.values()) {
             session.subscriptions.forEach((filter, subscription) -> {
-int qos = Math.min(subscription.qos, message.qos);
+                int qos = Math.min(subscription.qos, message.qos);
                 if (new TopicFilter(filter).matches(message.topic) && (qos > 0 || session.connection != null)) {
                     message.guaranteed |= qos > 0;
                     session.queued.add(new Outgoing(message, qos, subscription, false));
@@ -119,10 +119,10 @@ int qos = Math.min(subscription.qos, message.qos);
     }
 
     List<Message> retained() {
-return List.copyOf(retained.values());
-}
+        return List.copyOf(retained.values());
+    }
 
-/** Restarts without persistence. */
+    /** Restarts without persistence. */
     void restart() {
         List.copyOf(connections).forEach(connection -> connection.close("the broker restarts"));
         for (Session session : sessions.values()) {
@@ -132,7 +132,7 @@ return List.copyOf(retained.values());
                     .forEach(outgoing -> ledger.lostAtSource(outgoing.message));
         }
         sessions.clear();
-retained.clear();
+        retained.clear();
     }
 
     /** Another site with the same publishing client IDs connects once, and leaves empty persistent sessions behind. */

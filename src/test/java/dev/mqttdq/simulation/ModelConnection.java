@@ -1,10 +1,10 @@
 package dev.mqttdq.simulation;
 
 import dev.mqttdq.message.TopicFilter;
-import dev.mqttdq.simulation.ModelBroker.Subscription;
 import dev.mqttdq.simulation.ModelBroker.Incoming;
 import dev.mqttdq.simulation.ModelBroker.Outgoing;
 import dev.mqttdq.simulation.ModelBroker.Session;
+import dev.mqttdq.simulation.ModelBroker.Subscription;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -158,15 +158,18 @@ final class ModelConnection implements Link.Endpoint {
         publish.release();
         if (incoming.topic().startsWith("$")) {
             if (session.subscriptions.containsKey(incoming.topic())) {
-                send(new MqttPublishMessage(header(0, false, false), new MqttPublishVariableHeader(incoming.topic(), 0), Unpooled.wrappedBuffer(incoming.payload())));
+                send(new MqttPublishMessage(
+                        header(0, false, false),
+                        new MqttPublishVariableHeader(incoming.topic(), 0),
+                        Unpooled.wrappedBuffer(incoming.payload())));
             }
             return;
         }
         Message message = broker.ledger.of(incoming.payload());
         broker.trace.add(name + " receives PUBLISH " + id + " with QoS " + qos + ": " + message);
         broker.ledger.published(message);
-checkRate();
-MqttMessageType response = qos == 1 ? MqttMessageType.PUBACK : MqttMessageType.PUBREC;
+        checkRate();
+        MqttMessageType response = qos == 1 ? MqttMessageType.PUBACK : MqttMessageType.PUBREC;
         if (message.poison) {
             close("poison message");
         } else if (qos == 0) {
@@ -215,26 +218,36 @@ MqttMessageType response = qos == 1 ? MqttMessageType.PUBACK : MqttMessageType.P
 
     private void acknowledged(@Nullable Outgoing outgoing) {
         if (outgoing != null && !outgoing.copy()) {
-broker.ledger.acknowledgedToSource(outgoing.message());
+            broker.ledger.acknowledgedToSource(outgoing.message());
         }
     }
 
     private void subscribe(MqttSubscribeMessage subscribe, int id) {
         MqttMessageBuilders.SubAckBuilder suback = MqttMessageBuilders.subAck().packetId(id);
-        int identifier = subscribe.idAndPropertiesVariableHeader().properties().getProperties(MqttProperties.SUBSCRIPTION_IDENTIFIER).stream().mapToInt(property -> (Integer) property.value()).sum();
-for (MqttTopicSubscription requested : subscribe.payload().topicSubscriptions()) {
-Subscription subscription = new Subscription(requested.qualityOfService().value(), identifier, requested.option().isRetainAsPublished());
-boolean isNew = session.subscriptions.put(requested.topicFilter(), subscription) == null;
-int retainHandling = requested.option().retainHandling().value();
-if (retainHandling == 0 || (retainHandling == 1 && isNew)) {
-broker.retained().stream()
-.filter(message -> new TopicFilter(requested.topicFilter()).matches(message.topic))
-.forEach(message -> session.queued.add(new Outgoing(message, Math.min(message.qos, subscription.qos()), subscription, true)));
-}
-suback.addGrantedQos(requested.qualityOfService());
-}
-send(suback.build());
-sendQueued();
+        int identifier = subscribe
+                .idAndPropertiesVariableHeader()
+                .properties()
+                .getProperties(MqttProperties.SUBSCRIPTION_IDENTIFIER)
+                .stream()
+                .mapToInt(property -> (Integer) property.value())
+                .sum();
+        for (MqttTopicSubscription requested : subscribe.payload().topicSubscriptions()) {
+            Subscription subscription = new Subscription(
+                    requested.qualityOfService().value(),
+                    identifier,
+                    requested.option().isRetainAsPublished());
+            boolean isNew = session.subscriptions.put(requested.topicFilter(), subscription) == null;
+            int retainHandling = requested.option().retainHandling().value();
+            if (retainHandling == 0 || (retainHandling == 1 && isNew)) {
+                broker.retained().stream()
+                        .filter(message -> new TopicFilter(requested.topicFilter()).matches(message.topic))
+                        .forEach(message -> session.queued.add(
+                                new Outgoing(message, Math.min(message.qos, subscription.qos()), subscription, true)));
+            }
+            suback.addGrantedQos(requested.qualityOfService());
+        }
+        send(suback.build());
+        sendQueued();
     }
 
     private void unsubscribe(MqttUnsubscribeMessage unsubscribe, int id) {
@@ -259,17 +272,23 @@ sendQueued();
     private void send(Outgoing outgoing, int id, boolean duplicate) {
         Message message = outgoing.message();
         broker.trace.add(name + " sends PUBLISH " + id + ": " + message + (outgoing.copy() ? ", a retained copy" : ""));
-MqttProperties properties = new MqttProperties();
-if (outgoing.subscription().identifier() > 0) {
-properties.add(new MqttProperties.IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER, outgoing.subscription().identifier()));
-}
-boolean retain = outgoing.copy() || (message.isRetained() && outgoing.subscription().retainAsPublished());
-send(new MqttPublishMessage(header(outgoing.qos(), duplicate, retain), new MqttPublishVariableHeader(message.topic, id, properties), Unpooled.wrappedBuffer(message.payload())));
-}
+        MqttProperties properties = new MqttProperties();
+        if (outgoing.subscription().identifier() > 0) {
+            properties.add(new MqttProperties.IntegerProperty(
+                    MqttProperties.SUBSCRIPTION_IDENTIFIER,
+                    outgoing.subscription().identifier()));
+        }
+        boolean retain = outgoing.copy()
+                || (message.isRetained() && outgoing.subscription().retainAsPublished());
+        send(new MqttPublishMessage(
+                header(outgoing.qos(), duplicate, retain),
+                new MqttPublishVariableHeader(message.topic, id, properties),
+                Unpooled.wrappedBuffer(message.payload())));
+    }
 
-private static MqttFixedHeader header(int qos, boolean duplicate, boolean retain) {
-return new MqttFixedHeader(MqttMessageType.PUBLISH, duplicate, MqttQoS.valueOf(qos), retain, 0);
-}
+    private static MqttFixedHeader header(int qos, boolean duplicate, boolean retain) {
+        return new MqttFixedHeader(MqttMessageType.PUBLISH, duplicate, MqttQoS.valueOf(qos), retain, 0);
+    }
 
     private void reply(MqttMessageType type, int id, int reasonCode) {
         MqttQoS flags = type == MqttMessageType.PUBREL ? MqttQoS.AT_LEAST_ONCE : MqttQoS.AT_MOST_ONCE;

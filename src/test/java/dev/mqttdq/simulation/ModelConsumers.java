@@ -1,13 +1,13 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.queues.QueueTopic;
 import dev.mqttdq.queues.QueueSubscriptions;
-import org.jspecify.annotations.Nullable;
-import java.util.List;
-import java.time.Duration;
-import java.util.ArrayList;
 import dev.mqttdq.queues.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.QueueTopic;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The consumers of the message queue, attached where the listener attaches its clients. They respond in order. */
 final class ModelConsumers {
@@ -25,7 +25,7 @@ final class ModelConsumers {
     private final Duration processingTime;
     private final List<Runnable> unsubscribes = new ArrayList<>();
     private final List<Message> unanswered = new ArrayList<>();
-private @Nullable QueueSubscriptions queues;
+    private @Nullable QueueSubscriptions queues;
     private Mode mode = Mode.ACKNOWLEDGING;
     private int connection;
 
@@ -40,17 +40,19 @@ private @Nullable QueueSubscriptions queues;
     void connect(@Nullable QueueSubscriptions next) {
         queues = next;
         connection++;
-unanswered.clear();
+        unanswered.clear();
         unsubscribes.forEach(Runnable::run);
         unsubscribes.clear();
         for (int i = 0; next != null && i < count; i++) {
-            unsubscribes.add(next.subscribe(QueueTopic.parse("$queue/" + Scenario.QUEUE).orElseThrow(), new Client("consumer" + i, connection)));
+            unsubscribes.add(next.subscribe(
+                    QueueTopic.parse("$queue/" + Scenario.QUEUE).orElseThrow(),
+                    new Client("consumer" + i, connection)));
         }
     }
 
     /** A message that a consumer leaves unanswered counts as a failed attempt, and is overtaken like a rejected one. */
-void reconnect() {
-unanswered.forEach(ledger::rejected);
+    void reconnect() {
+        unanswered.forEach(ledger::rejected);
         connect(queues);
     }
 
@@ -86,7 +88,7 @@ unanswered.forEach(ledger::rejected);
             }
             Message message = ledger.of(delivery.message().payload());
             ledger.published(message);
-unanswered.add(message);
+            unanswered.add(message);
             scheduler.after(processingTime, () -> {
                 if (since == connection && mode != Mode.SILENT) {
                     respond(message, delivery);
@@ -96,7 +98,7 @@ unanswered.add(message);
         }
 
         private void respond(Message message, Delivery delivery) {
-unanswered.remove(message);
+            unanswered.remove(message);
             boolean accepted = mode != Mode.REJECTING || !message.topic.endsWith("/t1");
             if (accepted) {
                 ledger.delivered(message, delivery.message().topic());

@@ -1,21 +1,21 @@
 package dev.mqttdq.simulation;
 
+import dev.mqttdq.store.Append;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.LogStore;
+import dev.mqttdq.store.PartitionLog;
+import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.StorageException;
-import java.util.Set;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
-import dev.mqttdq.store.PartitionSettings;
-import dev.mqttdq.store.PartitionLog;
-import java.lang.reflect.Method;
-import dev.mqttdq.store.LogStore;
-import dev.mqttdq.store.LogId;
-import java.util.List;
-import java.lang.reflect.InvocationTargetException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.ArrayList;
-import dev.mqttdq.store.Append;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 
 /** Reports each append and settlement of one process to the {@link Ledger}. Like Kafka, it fences a log whose lease is lost. */
 final class ObservedLogs implements LogStore {
@@ -44,9 +44,15 @@ final class ObservedLogs implements LogStore {
         PartitionLog log = logs.open(id, settings, executor);
         open.add(log);
         String parent = Path.of(id.location()).getParent().getFileName().toString();
-        Observed observed = new Observed(log, parent.equals("message_queues") ? Scenario.QUEUE : parent, id.location().endsWith("dead"), ownership.term());
+        Observed observed = new Observed(
+                log,
+                parent.equals("message_queues") ? Scenario.QUEUE : parent,
+                id.location().endsWith("dead"),
+                ownership.term());
         return (PartitionLog) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {PartitionLog.class}, (proxy, method, arguments) -> call(observed, method, arguments));
+                getClass().getClassLoader(),
+                new Class<?>[] {PartitionLog.class},
+                (proxy, method, arguments) -> call(observed, method, arguments));
     }
 
     private Object call(Observed observed, Method method, Object[] arguments) throws Throwable {
@@ -58,13 +64,24 @@ final class ObservedLogs implements LogStore {
             }
             return CompletableFuture.failedFuture(observed.term.refusal());
         }
-        if (name.equals("settle") && !observed.deadLetters && alive.getAsBoolean() && log.read((long) arguments[0]) instanceof PartitionLog.Intact intact) {
-            ledger.settled(ledger.find(intact.record().bytes(), intact.record().from() + intact.record().length()), log);
+        if (name.equals("settle")
+                && !observed.deadLetters
+                && alive.getAsBoolean()
+                && log.read((long) arguments[0]) instanceof PartitionLog.Intact intact) {
+            ledger.settled(
+                    ledger.find(
+                            intact.record().bytes(),
+                            intact.record().from() + intact.record().length()),
+                    log);
         } else if (name.equals("close")) {
             open.remove(log);
         }
         List<Message> appended = name.equals("append")
-                ? ((List<?>) arguments[0]).stream().map(append -> ledger.of(((Append) append).message().payload())).toList()
+                ? ((List<?>) arguments[0])
+                        .stream()
+                                .map(append ->
+                                        ledger.of(((Append) append).message().payload()))
+                                .toList()
                 : List.of();
         appended.forEach(ledger::appending);
         Object result;

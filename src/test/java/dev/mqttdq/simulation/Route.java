@@ -1,9 +1,9 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.config.StorageSettings;
-import dev.mqttdq.config.MessageQueueSettings;
-import java.time.Duration;
 import dev.mqttdq.config.BridgeSettings;
+import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.config.StorageSettings;
+import java.time.Duration;
 
 /**
  * The way of some topics through the service, which is a bridge or a message queue, and the exceptions from the guarantees that its
@@ -16,15 +16,45 @@ import dev.mqttdq.config.BridgeSettings;
  * @param repeatsRetained whether retained messages are forwarded again at a subscribe
  * @param ordered false for a queue with several consumers
  */
-record Route(boolean queue, boolean keepsLatest, Duration maxAge, boolean fsync, long maxBytes, long maxMessages, boolean keepsDeadLetters, boolean limitsSize, boolean repeatsRetained, boolean ordered) {
+record Route(
+        boolean queue,
+        boolean keepsLatest,
+        Duration maxAge,
+        boolean fsync,
+        long maxBytes,
+        long maxMessages,
+        boolean keepsDeadLetters,
+        boolean limitsSize,
+        boolean repeatsRetained,
+        boolean ordered) {
 
     static Route of(BridgeSettings bridge, boolean limitsSize) {
         StorageSettings queue = bridge.queue();
-        return new Route(false, queue.keep() == StorageSettings.Keep.LATEST || !bridge.topicInterval().isZero(), queue.maxAge(), queue.sync() == StorageSettings.Sync.ALWAYS,
-                queue.maxTotalBytes(), Long.MAX_VALUE, queue.deadLetterBytes() > 0, limitsSize, bridge.restoreRetained() || bridge.source().retainHandling() != 2, true);
+        return new Route(
+                false,
+                queue.keep() == StorageSettings.Keep.LATEST
+                        || !bridge.topicInterval().isZero(),
+                queue.maxAge(),
+                queue.sync() == StorageSettings.Sync.ALWAYS,
+                queue.maxTotalBytes(),
+                Long.MAX_VALUE,
+                queue.deadLetterBytes() > 0,
+                limitsSize,
+                bridge.restoreRetained() || bridge.source().retainHandling() != 2,
+                true);
     }
 
     static Route of(MessageQueueSettings queue, int consumers) {
-        return new Route(true, queue.lastValue(), queue.retention(), true, Long.MAX_VALUE, queue.maxMessages(), queue.deadLetterBytes() > 0, false, false, consumers == 1);
+        return new Route(
+                true,
+                queue.lastValue(),
+                queue.retention(),
+                true,
+                Long.MAX_VALUE,
+                queue.maxMessages(),
+                queue.deadLetterBytes() > 0,
+                false,
+                false,
+                consumers == 1);
     }
 }

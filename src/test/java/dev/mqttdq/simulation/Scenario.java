@@ -1,15 +1,15 @@
 package dev.mqttdq.simulation;
 
-import java.util.TreeSet;
-import java.util.TreeMap;
-import java.util.Set;
-import java.util.Random;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.List;
+import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.reload.ConfigurationSources;
-import dev.mqttdq.config.Configuration;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** A random configuration that the service's own validation accepts. Each setting keeps its default half of the time. */
@@ -123,14 +123,19 @@ final class Scenario {
             }
         } while (!load());
         boolean limitsSize = remote.contains("max_packet_size = " + MAX_PACKET_BYTES);
-        configuration.bridges().forEach((name, bridge) -> routes.put(name, Route.of(bridge, limitsSize && startsAtRemote(name))));
+        configuration
+                .bridges()
+                .forEach((name, bridge) -> routes.put(name, Route.of(bridge, limitsSize && startsAtRemote(name))));
         configuration.queues().declared().forEach((name, queue) -> routes.put(name, Route.of(queue, consumers)));
     }
 
     private void addBridges(String direction, int count, String brokers) {
         for (int i = 1; i <= count; i++) {
             String name = direction + i;
-            fixed.put(name, "%s, filter_topic = \"%s/#\", remote_topic = \"out/${topic}\"%s".formatted(brokers, name, choose(FIXED_BRIDGE_SETTINGS)));
+            fixed.put(
+                    name,
+                    "%s, filter_topic = \"%s/#\", remote_topic = \"out/${topic}\"%s"
+                            .formatted(brokers, name, choose(FIXED_BRIDGE_SETTINGS)));
             reloadable.put(name, choose(BRIDGE_SETTINGS));
         }
     }
@@ -138,7 +143,9 @@ final class Scenario {
     private String choose(Map<String, List<Object>> settings) {
         return settings.entrySet().stream()
                 .filter(setting -> random.nextBoolean())
-                .map(setting -> setting.getKey() + " = " + setting.getValue().get(random.nextInt(setting.getValue().size())))
+                .map(setting -> setting.getKey() + " = "
+                        + setting.getValue()
+                                .get(random.nextInt(setting.getValue().size())))
                 .map(", "::concat)
                 .collect(Collectors.joining());
     }
@@ -168,7 +175,9 @@ final class Scenario {
     }
 
     private int partitions(String route) {
-        return route.equals(QUEUE) ? 1 : configuration.bridges().get(nameOf(route)).bufferPoolSize();
+        return route.equals(QUEUE)
+                ? 1
+                : configuration.bridges().get(nameOf(route)).bufferPoolSize();
     }
 
     /** Only once, because {@code renamed_from} names one predecessor. */
@@ -226,13 +235,23 @@ final class Scenario {
 
     private String section(String route) {
         String name = nameOf(route);
-        return "%s.%s { %s%s%s%s }%n".formatted(route.equals(QUEUE) ? "queues.declare" : "bridges", name, fixed.get(route), reloadable.get(route).replace("NAME", name),
-                renamed.contains(route) ? ", renamed_from = " + route : "", disabled.contains(route) ? ", enable = false" : "");
+        return "%s.%s { %s%s%s%s }%n"
+                .formatted(
+                        route.equals(QUEUE) ? "queues.declare" : "bridges",
+                        name,
+                        fixed.get(route),
+                        reloadable.get(route).replace("NAME", name),
+                        renamed.contains(route) ? ", renamed_from = " + route : "",
+                        disabled.contains(route) ? ", enable = false" : "");
     }
 
     @Override
     public String toString() {
-        return "local.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n".formatted(LOCAL_PORT, REMOTE_PORT, remote)
-                + fixed.keySet().stream().filter(route -> !removed.contains(route)).map(this::section).collect(Collectors.joining());
+        return "local.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
+                        .formatted(LOCAL_PORT, REMOTE_PORT, remote)
+                + fixed.keySet().stream()
+                        .filter(route -> !removed.contains(route))
+                        .map(this::section)
+                        .collect(Collectors.joining());
     }
 }

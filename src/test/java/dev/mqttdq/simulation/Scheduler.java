@@ -79,10 +79,10 @@ final class Scheduler {
     boolean runUntil(BooleanSupplier condition, Duration limit) {
         long deadline = now + limit.toNanos();
         SimulatedLoop caller = current;
-if (caller != null) {
-caller.setBlocked(true);
-}
-try {
+        if (caller != null) {
+            caller.setBlocked(true);
+        }
+        try {
             while (!condition.getAsBoolean()) {
                 if (failure != null) {
                     throw new AssertionError(failure.getMessage(), failure);
@@ -94,9 +94,9 @@ try {
             return true;
         } finally {
             current = caller;
-if (caller != null) {
-caller.setBlocked(false);
-}
+            if (caller != null) {
+                caller.setBlocked(false);
+            }
         }
     }
 
@@ -121,11 +121,11 @@ caller.setBlocked(false);
         SimulatedLoop chosen = runnable.get(random.nextInt(runnable.size()));
         current = chosen;
         try {
-chosen.runNext();
-} catch (SimulatedPlatform.ProcessEnded e) {
-// Any other blocked call of that process, further down the stack, notices by itself.
-current = null;
-}
+            chosen.runNext();
+        } catch (SimulatedPlatform.ProcessEnded e) {
+            // Any other blocked call of that process, further down the stack, notices by itself.
+            current = null;
+        }
         return true;
     }
 }

@@ -35,8 +35,8 @@ final class SimulatedLoop extends AbstractScheduledEventExecutor implements Even
         }
     };
     private long suspendedUntil;
-private boolean pool;
-private boolean blocked;
+    private boolean pool;
+    private boolean blocked;
 
     SimulatedLoop(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -48,19 +48,19 @@ private boolean blocked;
     }
 
     /** A task of a pool may block without holding up the others. */
-void makePool() {
-pool = true;
-}
+    void makePool() {
+        pool = true;
+    }
 
-/** While one of its tasks is blocked, a thread runs no other. */
-void setBlocked(boolean blocked) {
-this.blocked = blocked && !pool;
-}
+    /** While one of its tasks is blocked, a thread runs no other. */
+    void setBlocked(boolean blocked) {
+        this.blocked = blocked && !pool;
+    }
 
-long nextDue() {
-if (blocked) {
-return Long.MAX_VALUE;
-}
+    long nextDue() {
+        if (blocked) {
+            return Long.MAX_VALUE;
+        }
         long timer = tasks.isEmpty() ? nextScheduledTaskDeadlineNanos() : 0;
         return timer == -1 ? Long.MAX_VALUE : Math.max(timer, suspendedUntil);
     }

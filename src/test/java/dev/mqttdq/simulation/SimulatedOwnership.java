@@ -1,15 +1,15 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.store.StorageException;
-import java.util.Random;
-import dev.mqttdq.store.Ownership;
-import org.jspecify.annotations.Nullable;
-import dev.mqttdq.store.LogId;
-import java.util.List;
 import dev.mqttdq.loop.Lease;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.Ownership;
+import dev.mqttdq.store.StorageException;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** One lease for all bridges and queues of a process, as a slot of the Kafka engine. The process learns of a loss only later. */
 final class SimulatedOwnership implements Ownership {

@@ -1,6 +1,5 @@
 package dev.mqttdq.simulation;
 
-import java.util.function.LongSupplier;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.store.StoreExecutor;
@@ -18,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** The threads and sockets of one simulated process. */
@@ -49,16 +49,16 @@ final class SimulatedPlatform implements Platform, StoreExecutor, Waiter {
         ingress = newLoop();
         store = newLoop();
         blocking = newLoop();
-blocking.makePool();
+        blocking.makePool();
         maxStoreDelayMicros = random.nextBoolean() ? 1_000 : 30_000;
     }
 
     private SimulatedLoop newLoop() {
         SimulatedLoop loop = scheduler.newLoop();
         loops.add(loop);
-if (!alive) {
-scheduler.remove(loop);
-}
+        if (!alive) {
+            scheduler.remove(loop);
+        }
         return loop;
     }
 
@@ -101,7 +101,7 @@ scheduler.remove(loop);
     @Override
     public Executor blockingTasks() {
         return blocking;
-}
+    }
 
     @Override
     public Bootstrap bootstrap() {
@@ -121,10 +121,10 @@ scheduler.remove(loop);
     @Override
     public Waiter waiter() {
         return this;
-}
+    }
 
-@Override
-public boolean await(CompletableFuture<?> future, Duration limit) {
+    @Override
+    public boolean await(CompletableFuture<?> future, Duration limit) {
         scheduler.runUntil(() -> future.isDone() || !alive, limit);
         if (!alive) {
             throw new ProcessEnded();
@@ -134,15 +134,15 @@ public boolean await(CompletableFuture<?> future, Duration limit) {
 
     @Override
     public void join(CompletableFuture<?> future) {
-awaitCompletion(future);
-}
+        awaitCompletion(future);
+    }
 
-@Override
-public void awaitCompletion(CompletableFuture<?> future) {
-if (!await(future, DEADLOCK)) {
+    @Override
+    public void awaitCompletion(CompletableFuture<?> future) {
+        if (!await(future, DEADLOCK)) {
             AssertionError deadlock = new AssertionError("deadlock: a thread has waited for " + DEADLOCK);
-scheduler.fail(deadlock);
-throw deadlock;
+            scheduler.fail(deadlock);
+            throw deadlock;
         }
     }
 

@@ -1,34 +1,34 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.queues.QueueAssembly;
-import dev.mqttdq.bridge.UnknownBridgeException;
-import java.util.Set;
-import dev.mqttdq.queues.QueueView;
-import dev.mqttdq.queues.QueueRefusedException;
-import dev.mqttdq.store.PartitionQueues;
-import dev.mqttdq.store.Ownership;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import dev.mqttdq.mqtt.Network;
-import java.util.function.LongSupplier;
-import dev.mqttdq.store.LogStore;
-import dev.mqttdq.store.LogId;
-import java.util.List;
-import org.springframework.integration.dsl.context.IntegrationFlowContext;
-import java.time.InstantSource;
-import dev.mqttdq.lifecycle.Flows;
-import dev.mqttdq.store.Engine;
-import dev.mqttdq.config.reload.ConfigurationListener;
-import dev.mqttdq.config.reload.ConfigurationDiff;
-import dev.mqttdq.config.Configuration;
-import dev.mqttdq.store.Catalog;
-import dev.mqttdq.bridge.BridgeStatus;
-import dev.mqttdq.bridge.BridgeSnapshot;
-import dev.mqttdq.store.BridgeLogs;
 import dev.mqttdq.bridge.BridgeAssembly;
-import java.util.function.BooleanSupplier;
-import java.util.ArrayList;
+import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.bridge.BridgeStatus;
+import dev.mqttdq.bridge.UnknownBridgeException;
+import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
+import dev.mqttdq.config.reload.ConfigurationDiff;
+import dev.mqttdq.config.reload.ConfigurationListener;
+import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.queues.QueueAssembly;
+import dev.mqttdq.queues.QueueRefusedException;
+import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.store.BridgeLogs;
+import dev.mqttdq.store.Catalog;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.LogStore;
+import dev.mqttdq.store.Ownership;
+import dev.mqttdq.store.PartitionQueues;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
 /** One process of the service, from its start to its end: the production managers, store and MQTT client on simulated resources. */
 final class SimulatedService implements ActiveConfiguration {
@@ -76,7 +76,9 @@ final class SimulatedService implements ActiveConfiguration {
         configuration = world.scenario.configuration();
         ownership = new SimulatedOwnership(world.scheduler, world.random);
         platform = new SimulatedPlatform(world.scheduler, world.random, port -> {
-            world.ledger.require(ownership.mayConnect() || endsSessions.getAsBoolean(), "the service connects without a confirmed lease");
+            world.ledger.require(
+                    ownership.mayConnect() || endsSessions.getAsBoolean(),
+                    "the service connects without a confirmed lease");
             return world.link(port);
         });
     }
@@ -152,13 +154,24 @@ final class SimulatedService implements ActiveConfiguration {
         }
         String name = world.scenario.nameOf(route);
         if (route.equals(Scenario.QUEUE)) {
-            return queues.operations().find(name).map(QueueView::stats).map(queue -> new Status(
-                    queue.problem() == null, queue.localConnected(), queue.dropped() + queue.expired() + queue.replaced(), 0, queue.toString()));
+            return queues.operations()
+                    .find(name)
+                    .map(QueueView::stats)
+                    .map(queue -> new Status(
+                            queue.problem() == null,
+                            queue.localConnected(),
+                            queue.dropped() + queue.expired() + queue.replaced(),
+                            0,
+                            queue.toString()));
         }
         return bridges.operations().bridges().stream()
                 .filter(bridge -> bridge.name().equals(name) && bridge.enabled())
-                .map(bridge -> new Status(bridge.status() == BridgeStatus.OK, bridge.local() == BridgeSnapshot.Local.SUBSCRIBED, bridge.drop(),
-                        bridge.inflight() + bridge.backlog(), name + " " + bridge.status() + ": " + bridge.statusReason()))
+                .map(bridge -> new Status(
+                        bridge.status() == BridgeStatus.OK,
+                        bridge.local() == BridgeSnapshot.Local.SUBSCRIBED,
+                        bridge.drop(),
+                        bridge.inflight() + bridge.backlog(),
+                        name + " " + bridge.status() + ": " + bridge.statusReason()))
                 .findFirst();
     }
 

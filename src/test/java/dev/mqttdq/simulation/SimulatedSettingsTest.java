@@ -35,8 +35,6 @@ class SimulatedSettingsTest {
             "path",
             "proxy");
 
-    
-
     /** The scenario derives these from its other choices, or an operator action sets them. */
     private static final Set<String> DERIVED = Set.of("profile_limits", "session_expiry_s", "enable", "renamed_from");
 

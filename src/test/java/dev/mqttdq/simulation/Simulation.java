@@ -1,15 +1,15 @@
 package dev.mqttdq.simulation;
 
-import java.util.TreeMap;
-import java.util.stream.Stream;
-import java.util.Random;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.List;
-import org.springframework.integration.dsl.context.IntegrationFlowContext;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
 /**
  * One run, determined by its seed: the settings, the traffic, the faults and the order of tasks. Faults happen for some minutes of
@@ -28,7 +28,12 @@ final class Simulation {
     /** The QoS follows the topic, because brokers keep order only within one QoS. */
     private record Topic(String name, int qos) {}
 
-    private static final List<Topic> TOPICS = List.of(new Topic("t0", 0), new Topic("t1", 1), new Topic("t2", 2), new Topic("t3", 2), new Topic(Message.RETAINED_TOPIC, 1));
+    private static final List<Topic> TOPICS = List.of(
+            new Topic("t0", 0),
+            new Topic("t1", 1),
+            new Topic("t2", 2),
+            new Topic("t3", 2),
+            new Topic(Message.RETAINED_TOPIC, 1));
 
     private final long seed;
     private final World world;
@@ -55,7 +60,10 @@ final class Simulation {
             }
             return new Result(world.trace.hash(), ledger.deliveredCount());
         } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("Seed %d: %s%nRepeat it with: bench/simulate --seed %d%n%n%s%n%s".formatted(seed, e.getMessage(), seed, world.scenario, world.trace), e);
+            throw new AssertionError(
+                    "Seed %d: %s%nRepeat it with: bench/simulate --seed %d%n%n%s%n%s"
+                            .formatted(seed, e.getMessage(), seed, world.scenario, world.trace),
+                    e);
         }
     }
 
@@ -76,31 +84,44 @@ final class Simulation {
             }
             host.runFor(Duration.ofSeconds(10));
             drained = ledger.pending(published).isEmpty()
-                    && overwritten().isEmpty() && uncounted().isEmpty()
+                    && overwritten().isEmpty()
+                    && uncounted().isEmpty()
                     && probes.values().stream().allMatch(sent -> sent.stream().anyMatch(one -> one.deliveries > 0));
         }
         if (!overwritten().isEmpty()) {
             throw new AssertionError("an older value has replaced " + overwritten() + " at the destination");
         }
         if (!uncounted().isEmpty()) {
-throw new AssertionError(uncounted() + " dropped messages without counting them");
-}
-if (!drained) {
+            throw new AssertionError(uncounted() + " dropped messages without counting them");
+        }
+        if (!drained) {
             throw new AssertionError("the backlog does not drain after the faults have ended; pending: "
                     + ledger.pending(ledger.size()).stream().limit(5).toList() + "; status: "
-                    + world.scenario.routes().stream().map(route -> host.service().status(route).map(SimulatedService.Status::text).orElse(route + " is missing")).toList());
+                    + world.scenario.routes().stream()
+                            .map(route -> host.service()
+                                    .status(route)
+                                    .map(SimulatedService.Status::text)
+                                    .orElse(route + " is missing"))
+                            .toList());
         }
     }
 
     /** Counters follow the checkpoint, so they are compared only at the end. */
-private List<String> uncounted() {
-return world.scenario.routes().stream()
-.filter(route -> !host.haveRoutesChanged() && host.service().status(route).filter(status -> status.dropped() < ledger.dropped(route)).isPresent())
-.toList();
-}
+    private List<String> uncounted() {
+        return world.scenario.routes().stream()
+                .filter(route -> !host.haveRoutesChanged()
+                        && host.service()
+                                .status(route)
+                                .filter(status -> status.dropped() < ledger.dropped(route))
+                                .isPresent())
+                .toList();
+    }
 
-private List<Message> overwritten() {
-        return Stream.of(world.local, world.remote).flatMap(broker -> broker.retained().stream()).filter(ledger::isOverwritten).toList();
+    private List<Message> overwritten() {
+        return Stream.of(world.local, world.remote)
+                .flatMap(broker -> broker.retained().stream())
+                .filter(ledger::isOverwritten)
+                .toList();
     }
 
     private void publishBurst() {
@@ -110,7 +131,8 @@ private List<Message> overwritten() {
         Random random = world.random;
         int count = world.pick(List.of(1, 1, 3, 10, 60));
         int bytes = world.pick(List.of(10, 10, 10, 500, 500, 20_000));
-        List<String> routes = random.nextBoolean() ? world.scenario.routes() : List.of(world.pick(world.scenario.routes()));
+        List<String> routes =
+                random.nextBoolean() ? world.scenario.routes() : List.of(world.pick(world.scenario.routes()));
         List<Topic> topics = random.nextBoolean() ? TOPICS : List.of(world.pick(TOPICS));
         for (int i = 0; i < count; i++) {
             for (String route : routes) {
@@ -141,9 +163,12 @@ private List<Message> overwritten() {
         if (status.subscribed() && !world.scenario.isDisabled(route)) {
             ledger.subscribedAgain(route);
         }
-        
+
         if (host.isPausedFor(route, PAUSE_COMPLETE)) {
-            ledger.require(status.heldInMemory() == 0, "paused bridge %s holds messages that an operator cannot delete", route);
+            ledger.require(
+                    status.heldInMemory() == 0,
+                    "paused bridge %s holds messages that an operator cannot delete",
+                    route);
         }
     }
 }

@@ -1,14 +1,14 @@
 package dev.mqttdq.simulation;
 
-import java.util.TreeMap;
 import dev.mqttdq.store.disk.SimulatedDisk;
-import java.util.Random;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.List;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
 
 /** Everything around the service, which outlives its processes. */
 final class World {
@@ -36,7 +36,8 @@ final class World {
         boolean profiled = scenario.configuration().remotes().get("r").profile() != null;
         local = new ModelBroker("local", scheduler, ledger, trace, 0);
         remote = new ModelBroker("remote", scheduler, ledger, trace, profiled ? Scenario.PROFILE_RATE : 0);
-        consumers = new ModelConsumers(scheduler, ledger, scenario.consumers(), Duration.ofMillis(pick(List.of(1, 200))));
+        consumers =
+                new ModelConsumers(scheduler, ledger, scenario.consumers(), Duration.ofMillis(pick(List.of(1, 200))));
         Duration latency = Duration.ofMillis(pick(List.of(2, 30, 300)));
         links.put(Scenario.LOCAL_PORT, new Link(scheduler, local, Duration.ofMillis(1)));
         links.put(Scenario.REMOTE_PORT, new Link(scheduler, remote, latency));

@@ -40,9 +40,9 @@ final class FaultyDisk implements Disk {
 
         default void beforeDirectorySync(Path directory) throws IOException {}
 
-default void beforeMove(Path source, Path target) throws IOException {}
+        default void beforeMove(Path source, Path target) throws IOException {}
 
-default void beforeDelete(Path path) throws IOException {}
+        default void beforeDelete(Path path) throws IOException {}
     }
 
     FaultyDisk() {
@@ -78,26 +78,26 @@ default void beforeDelete(Path path) throws IOException {}
     }
 
     @Override
-public void move(Path source, Path target) throws IOException {
-watcher.beforeMove(source, target);
-Disk.super.move(source, target);
-}
+    public void move(Path source, Path target) throws IOException {
+        watcher.beforeMove(source, target);
+        Disk.super.move(source, target);
+    }
 
-@Override
-public void delete(Path path) throws IOException {
-watcher.beforeDelete(path);
-Disk.super.delete(path);
-}
+    @Override
+    public void delete(Path path) throws IOException {
+        watcher.beforeDelete(path);
+        Disk.super.delete(path);
+    }
 
-/** Fails if writes are failing, without counting as a change. */
-void requireWorking() throws IOException {
-if (changes.get() >= failFrom) {
-throw failure();
-}
-}
+    /** Fails if writes are failing, without counting as a change. */
+    void requireWorking() throws IOException {
+        if (changes.get() >= failFrom) {
+            throw failure();
+        }
+    }
 
-@Override
-public long usableBytes(Path directory) {
+    @Override
+    public long usableBytes(Path directory) {
         return usableBytes;
     }
 

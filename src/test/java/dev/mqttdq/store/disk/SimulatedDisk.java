@@ -1,23 +1,23 @@
 package dev.mqttdq.store.disk;
 
-import java.io.UncheckedIOException;
-import java.util.TreeMap;
-import java.util.Random;
-import java.nio.file.Path;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
-import java.util.Map;
-import dev.mqttdq.store.LogStore;
-import java.util.List;
-import java.time.InstantSource;
-import java.io.IOException;
-import java.util.HashMap;
-import java.nio.file.Files;
-import org.springframework.util.FileSystemUtils;
-import dev.mqttdq.store.Engine;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.LogStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.FileSystemUtils;
 
 /**
  * A disk that knows what a power failure would leave. The files are real, but nothing is really synced: an fsync records a file's
