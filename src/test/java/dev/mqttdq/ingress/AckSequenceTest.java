@@ -1,6 +1,7 @@
 package dev.mqttdq.ingress;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.message.Qos;
@@ -56,6 +57,17 @@ class AckSequenceTest {
     }
 
     @Test
+    void neverAcknowledgesAMessageThatCouldNotBeStoredOrAnyAfterIt() {
+        AckSequence.Ticket failed = sequence.open(1, Qos.AT_LEAST_ONCE, 0);
+        failed.fail();
+        sequence.open(2, Qos.AT_LEAST_ONCE, 0).complete();
+
+        assertThatIllegalStateException().isThrownBy(failed::complete);
+
+        assertThat(connection.acknowledged).isEmpty();
+    }
+
+    @Test
     void reportsTheFirstAcknowledgementOnly() {
         AckSequence.Ticket first = sequence.open(1, Qos.AT_LEAST_ONCE, 0);
         AckSequence.Ticket second = sequence.open(2, Qos.AT_LEAST_ONCE, 0);
@@ -69,7 +81,7 @@ class AckSequenceTest {
     }
 
     @Test
-    void knowsWhoHasWaitedLongest() {
+    void knowsTheOldestUnacknowledgedMessage() {
         assertThat(sequence.oldestSinceNanos()).isEmpty();
         AckSequence.Ticket first = sequence.open(1, Qos.AT_LEAST_ONCE, 10);
         AckSequence.Ticket second = sequence.open(2, Qos.AT_LEAST_ONCE, 20);
