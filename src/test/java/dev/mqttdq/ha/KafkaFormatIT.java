@@ -9,11 +9,14 @@ import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.upgrade.SessionsAndCopies;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,7 +44,7 @@ class KafkaFormatIT {
                 writer.packaged();
                 TopicDump.save(kafka, deployment, fixture);
             } else {
-                TopicDump.restore(kafka, fixture);
+                TopicDump.restore(kafka, fixture, deployment, UnaryOperator.identity());
             }
             site.startAll();
             site.awaitBalanced(2);
@@ -68,6 +71,63 @@ class KafkaFormatIT {
                             .as("the stored key is replaced")
                             .isLessThan(bytes));
             assertThat(instance.process().get("/audit").body()).contains("/bridges/a/pause");
+        }
+    }
+
+    /** Format 2 only adds data, which release 423ecbbd must tolerate during a rolling upgrade. */
+    @ParameterizedTest(name = "opened by release 423ecbbd: {0}")
+    @ValueSource(booleans = {false, true})
+    void format2HasUngrantedFiltersAndRestoredCopies(boolean formerRelease, @TempDir Path directory)
+            throws IOException {
+        KafkaCluster kafka = KafkaCluster.shared();
+        Path fixture = Path.of("src/test/upgrade/kafka-format-2.json.gz");
+        if (Boolean.getBoolean("fixture.record") && Files.notExists(fixture)) {
+            recordFormat2(kafka, directory, fixture);
+        }
+        String deployment = formerRelease ? "format-2-former" : "format-2-current";
+        try (Site site = new Site(kafka, deployment, directory, 1, "");
+                SessionsAndCopies state = new SessionsAndCopies(site.local, site.remote, false);
+                Subscriber cloud = Subscriber.to(site.remote, "state/#")) {
+            List<String> sessions = new ArrayList<>();
+            TopicDump.restore(kafka, fixture, deployment, recorded -> {
+                sessions.add(recorded);
+                return state.withCurrentPorts(recorded);
+            });
+            assertThat(sessions).last().asString().contains("? first/", "? second/");
+            state.createEmptySessions();
+            Instance instance = site.instances.get(0);
+            instance.configure(state.config());
+            if (formerRelease) {
+                instance.builder.release("423ecbbd");
+            }
+
+            site.startAll();
+            site.awaitBalanced(3);
+
+            state.verifySessions(instance.process());
+            if (formerRelease) {
+                instance.send("POST", "/bridges/state/resume", "");
+                eventually(() -> assertThat(cloud.log().arrivals("state/z")).isNotEmpty());
+            } else {
+                state.verifyCopies(instance.process(), cloud.log());
+            }
+            site.assertNoBugIsLogged();
+        }
+    }
+
+    private static void recordFormat2(KafkaCluster kafka, Path directory, Path fixture) throws IOException {
+        try (Site site = new Site(kafka, "format-2", directory, 1, "");
+                SessionsAndCopies state = new SessionsAndCopies(site.local, site.remote, false)) {
+            site.instances.get(0).configure(state.config());
+            site.startAll();
+            site.awaitBalanced(3);
+            ServiceProcess service = site.any().process();
+            state.fill(service);
+            // The catalog keeps the order of writes, so the sessions are stored when this returns.
+            site.any().send("POST", "/bridges/first/pause", "");
+            site.any().send("POST", "/bridges/first/resume", "");
+            service.kill();
+            TopicDump.save(kafka, "format-2", fixture);
         }
     }
 

@@ -6,6 +6,8 @@ import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.store.Catalog;
 import dev.mqttdq.store.VersionedProperties;
 import dev.mqttdq.store.disk.DiskCatalog;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.TestBroker;
 import java.io.IOException;
 import java.nio.file.FileSystem;
@@ -28,7 +30,15 @@ import org.springframework.util.FileSystemUtils;
 class FixtureIT {
 
     static List<String> fixtures() throws IOException {
-        try (Stream<Path> files = Files.list(ReleaseRecorder.DIRECTORY)) {
+        return archives(ReleaseRecorder.DIRECTORY);
+    }
+
+    static List<String> sessionsAndCopies() throws IOException {
+        return archives(ReleaseRecorder.SESSIONS_AND_COPIES);
+    }
+
+    private static List<String> archives(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString())
                     .filter(name -> name.endsWith(".zip"))
                     .sorted()
@@ -40,10 +50,7 @@ class FixtureIT {
     @MethodSource("fixtures")
     void everyStoredMessageArrivesOnceAndSessionsKeepTheirClientIds(String fixture, @TempDir Path directory)
             throws IOException {
-        Path data = directory.resolve("restored");
-        try (FileSystem zip = FileSystems.newFileSystem(ReleaseRecorder.DIRECTORY.resolve(fixture))) {
-            FileSystemUtils.copyRecursively(zip.getPath("/"), data);
-        }
+        Path data = restore(ReleaseRecorder.DIRECTORY.resolve(fixture), directory);
         try (TestBroker local = TestBroker.started();
                 TestBroker remote = TestBroker.started();
                 StoredState state = new StoredState(fixture.split("-")[0], fixture, data, local, remote)) {
@@ -62,10 +69,55 @@ class FixtureIT {
             clientIds.forEach((sessions, before) ->
                     assertThat(clientIds(data, sessions)).isNotEmpty().isEqualTo(before));
         }
+        assertThat(data.resolve("mqttdq.mark")).content().startsWith("mqtt-dq 4 ");
         try (Stream<Path> files = Files.walk(data)) {
             assertThat(files.map(Path::toString))
                     .noneMatch(file -> file.contains(".corrupt") || file.endsWith(".damaged"));
         }
+    }
+
+    @ParameterizedTest
+    @MethodSource("sessionsAndCopies")
+    void ungrantedFiltersAreSubscribedAndRestoredCopiesYieldToNewerValues(String fixture, @TempDir Path directory)
+            throws IOException {
+        Path data = restore(ReleaseRecorder.SESSIONS_AND_COPIES.resolve(fixture), directory);
+        Path shared = data.resolve("local-sessions.properties.shared");
+        assertThat(shared).content().contains("? first/", "? second/");
+        assertThat(data.resolve("local-sessions.properties.protocols"))
+                .content()
+                .contains("=V4");
+        try (TestBroker local = TestBroker.started();
+                TestBroker remote = TestBroker.started();
+                SessionsAndCopies state = new SessionsAndCopies(local, remote, true);
+                Subscriber cloud = Subscriber.to(remote, "state/#")) {
+            for (Path file : List.of(shared, data.resolve("local-sessions.properties"))) {
+                Files.writeString(file, state.withCurrentPorts(Files.readString(file)));
+            }
+            Set<String> keys = clientIds(data, "local-sessions.properties.shared");
+            state.createEmptySessions();
+
+            try (ServiceProcess service = ServiceProcess.builder("sessions-" + fixture, data)
+                    .property("mqtt-dq.node-name", "gateway")
+                    .property("mqtt-dq.local.server", local.address())
+                    .config(state.config())
+                    .inside()
+                    .start()
+                    .awaitReady()) {
+                state.verifySessions(service);
+                state.verifyCopies(service, cloud.log());
+
+                assertThat(clientIds(data, "local-sessions.properties.shared")).isEqualTo(keys);
+                assertThat(shared).content().doesNotContain("? ");
+            }
+        }
+    }
+
+    private static Path restore(Path archive, Path directory) throws IOException {
+        Path data = directory.resolve("restored");
+        try (FileSystem zip = FileSystems.newFileSystem(archive)) {
+            FileSystemUtils.copyRecursively(zip.getPath("/"), data);
+        }
+        return data;
     }
 
     /** Without the bridge that the test renames. */

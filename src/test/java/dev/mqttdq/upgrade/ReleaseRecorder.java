@@ -2,6 +2,7 @@ package dev.mqttdq.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mqttdq.testkit.Mosquitto;
@@ -32,6 +33,9 @@ class ReleaseRecorder {
 
     static final Path DIRECTORY = Path.of("src/test/upgrade");
 
+    static final Path SESSIONS_AND_COPIES = DIRECTORY.resolve("sessions-and-copies");
+
+    private static final Set<String> RELEASES_BEFORE_FORMAT_4 = Set.of("9966f4f", "a2d9aea", "423ecbbd");
     private static final Set<String> RELEASES_WITH_ONE_USAGE_TEXT = Set.of("9966f4f", "a2d9aea");
 
     /** A commit, or {@code format-<n>} for the packaged jar of the working tree. */
@@ -59,7 +63,31 @@ class ReleaseRecorder {
                 old.terminate();
             }
         }
-        Path zip = DIRECTORY.resolve(release + "-" + stop + ".zip");
+        zip(data, DIRECTORY.resolve(release + "-" + stop + ".zip"));
+    }
+
+    @Test
+    void sessionsAndCopies(@TempDir Path directory) throws IOException {
+        assumeFalse(RELEASES_BEFORE_FORMAT_4.contains(release), "earlier formats have no such data");
+        Path data = directory.resolve("data");
+        try (Mosquitto local = Mosquitto.started();
+                Mosquitto remote = Mosquitto.started();
+                SessionsAndCopies state = new SessionsAndCopies(local, remote, true)) {
+            ServiceProcess.Builder builder = ServiceProcess.builder("record-" + release + "-sessions", data)
+                    .property("mqtt-dq.node-name", "gateway")
+                    .property("mqtt-dq.local.server", local.address())
+                    .config(state.config());
+            try (ServiceProcess old = (released ? builder.release(release) : builder.packaged())
+                    .start()
+                    .awaitReady()) {
+                state.fill(old);
+                old.kill();
+            }
+        }
+        zip(data, Files.createDirectories(SESSIONS_AND_COPIES).resolve(release + ".zip"));
+    }
+
+    private static void zip(Path data, Path zip) {
         assertThat(ToolProvider.findFirst("jar")
                         .orElseThrow()
                         .run(System.out, System.err, "cMf", zip.toString(), "-C", data.toString(), "."))

@@ -37,7 +37,7 @@ public final class DirectoryMarker {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryMarker.class);
 
     static final String FILE = "mqttdq.mark";
-    static final int LAYOUT = 3;
+    static final int LAYOUT = 4;
 
     private static final String FRESH = FILE + AtomicFile.TEMPORARY;
 
