@@ -15,6 +15,11 @@ final class Link {
         void closedByPeer(boolean reset);
     }
 
+    /** The broker at the far end. */
+    interface Server {
+        Endpoint accept(Connection transport);
+    }
+
     enum State {
         UP,
         REFUSING,
@@ -25,12 +30,12 @@ final class Link {
     }
 
     private final Scheduler scheduler;
-    private final ModelBroker broker;
+    private final Server broker;
     private final Duration latency;
     private final List<Connection> open = new ArrayList<>();
     private State state = State.UP;
 
-    Link(Scheduler scheduler, ModelBroker broker, Duration latency) {
+    Link(Scheduler scheduler, Server broker, Duration latency) {
         this.scheduler = scheduler;
         this.broker = broker;
         this.latency = latency;

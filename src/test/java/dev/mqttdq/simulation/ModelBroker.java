@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The sessions and routing of an MQTT broker. {@link ModelConnection} speaks the protocol, with mosquitto's quirks. */
-final class ModelBroker {
+final class ModelBroker implements Link.Server {
 
     /**
      * A message that waits for a subscriber, or is in flight to it.
@@ -64,7 +64,8 @@ final class ModelBroker {
         this.rateLimit = rateLimit;
     }
 
-    Link.Endpoint accept(Link.Connection transport) {
+    @Override
+    public Link.Endpoint accept(Link.Connection transport) {
         ModelConnection connection = new ModelConnection(this, transport, name + "/" + ++accepted);
         connections.add(connection);
         return connection;
