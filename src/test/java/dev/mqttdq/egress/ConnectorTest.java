@@ -107,11 +107,9 @@ class ConnectorTest {
 
         assertThat(pool.snapshots().get(0).inflight()).isZero();
         assertThat(queue.delete(List.of(0L)).join()).isOne();
-        remote.repairLink();
         pool.pause(false);
-        remote.runUntil("it has reconnected", pool::isConnected);
-        remote.runFor(Duration.ofSeconds(10));
-        assertThat(remote.deliveries()).containsExactly(0);
+        append(queue, 1, Qos.EXACTLY_ONCE, 10);
+        assertThat(deliveriesAfterRepair()).containsExactly(0, 1);
     }
 
     @Test
