@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The messages that come in on a connection: hands them on together, and each of QoS 2 once (MQTT 5.0 section 4.3.3). Belongs
+ * Batches the incoming messages of a connection, and delivers each QoS 2 message once (MQTT 5.0 section 4.3.3). Belongs
  * to the connection's thread.
  */
 final class Arrivals {
@@ -43,12 +43,12 @@ final class Arrivals {
         return true;
     }
 
-    /** Whether what has come since the last time is to be handed on before there is more. */
+    /** Whether the batch should be delivered before more is read. */
     boolean areMany() {
         return bytes >= MOST_TOGETHER;
     }
 
-    /** Hands on what has come since the last time; returns whether there was any. */
+    /** Delivers the batch, and returns whether it had any message. */
     boolean handOn() {
         if (together.isEmpty()) {
             return false;

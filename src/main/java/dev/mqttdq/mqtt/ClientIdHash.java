@@ -5,7 +5,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** What stands in a client id for a text too long or too strange for one: 8 hex digits, the same in every run. */
+/** Stands for a text that is too long or invalid in a client ID: 8 hex digits, stable across restarts. */
 public final class ClientIdHash {
 
     private static final int DIGITS = 8;

@@ -7,12 +7,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a broker said when it accepted a connection (MQTT 5.0 section 3.2); valid for that connection only.
+ * The limits that a broker announced when it accepted a connection (MQTT 5.0 section 3.2); valid for that connection only.
  *
- * @param receiveMaximum most QoS 1 and 2 messages it takes unacknowledged
- * @param maximumPacketSize largest packet it takes, in bytes
- * @param maximumQos highest QoS it takes
- * @param retainAvailable whether it takes retained messages
+ * @param receiveMaximum maximum number of unacknowledged QoS 1 and 2 messages
+ * @param maximumPacketSize largest packet it accepts, in bytes
+ * @param maximumQos highest QoS it accepts
+ * @param retainAvailable whether it accepts retained messages
  * @param features the negotiated version and optional features
  */
 public record Connack(
@@ -44,7 +44,7 @@ public record Connack(
     public static final Connack UNLIMITED =
             new Connack(false, 65_535, 268_435_455L + 5, Qos.EXACTLY_ONCE, true, Features.ALL);
 
-    /** The same within what a service takes that does not say so here. */
+    /** Applies the limits of a cloud provider that does not announce them. */
     public Connack within(Profile.Limits limits) {
         return new Connack(
                 sessionPresent,

@@ -12,26 +12,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says in the log that a broker is away, and that it is back: one line for all connections that belong together. A connection that
- * was lost and is there again at the next attempt is one line too. Thread-safe.
+ * Logs the start and the end of an outage, in one line each for a group of connections. A disconnect after which the first attempt
+ * succeeds is a single line. Thread-safe.
  */
 public final class ConnectionLog {
 
     private static final Logger log = LoggerFactory.getLogger(ConnectionLog.class);
-    /** A broker that is away may have another reason for that after a while, but not with each attempt. */
+    /** The cause of an outage may change, but is not logged again for each attempt. */
     private static final long BETWEEN_REASONS = Duration.ofMinutes(1).toNanos();
 
     private final String name;
     private final LongSupplier nanoTime;
     private final RepeatedWarning blips;
     private final Set<Object> down = new HashSet<>();
-    /** Why the last of them was lost; null where none was, or nobody can connect any more. */
+    /** The cause of the latest disconnect; null if there was none. */
     private @Nullable String lost;
-    /** Why nobody can connect, as it was said last; null while the broker is not away. */
-    private @Nullable String said;
+    /** The last logged cause of the outage; null if there is no outage. */
+    private @Nullable String logged;
 
     private boolean refusalLogged;
-    private long saidAt;
+    private long loggedAt;
     private long since;
 
     /** @param name of the bridge, or of whatever else the connections are for */
@@ -52,10 +52,10 @@ public final class ConnectionLog {
         boolean firstRefusal = reason.reason() == Reason.REASON_CODE && !refusalLogged;
         if (reason.reason() != Reason.CONNECT_FAILED && reason.reason() != Reason.REASON_CODE) {
             lost = why;
-        } else if (said == null || firstRefusal || !why.equals(said) && now - saidAt >= BETWEEN_REASONS) {
+        } else if (logged == null || firstRefusal || !why.equals(logged) && now - loggedAt >= BETWEEN_REASONS) {
             refusalLogged |= firstRefusal;
-            said = why;
-            saidAt = now;
+            logged = why;
+            loggedAt = now;
             log.warn("{}: cannot connect to {} ({}); retrying", name, broker, why);
         }
     }
@@ -64,7 +64,7 @@ public final class ConnectionLog {
         if (!down.remove(connection) || !down.isEmpty()) {
             return;
         }
-        if (said != null) {
+        if (logged != null) {
             long seconds = Duration.ofNanos(nanoTime.getAsLong() - since).toSeconds();
             log.info("{}: reconnected to {} after {} s", name, broker, seconds);
         } else {
@@ -72,12 +72,12 @@ public final class ConnectionLog {
             blips.warn(more ->
                     log.info("{}: reconnected to {} ({}){}", name, broker, why, RepeatedWarning.suppressed(more)));
         }
-        said = null;
+        logged = null;
         refusalLogged = false;
         lost = null;
     }
 
-    /** Nobody wants it connected any more. */
+    /** The connection is no longer wanted. */
     synchronized void stopped(Object connection) {
         down.remove(connection);
     }

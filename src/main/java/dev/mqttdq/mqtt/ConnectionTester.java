@@ -32,8 +32,8 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tries once to reach a broker, one thing after another, for somebody who wants to know what is wrong. Blocks, for at most four
- * times the broker's {@code connect_timeout_s}; used by one thread. Behind a proxy TLS is a part of the login.
+ * Tests the connection to a broker step by step, to show an operator which step fails. Blocks, for at most four
+ * times the broker's {@code connect_timeout_s}; used by one thread. Behind a proxy, TLS is part of the MQTT step.
  */
 public final class ConnectionTester implements SessionListener<PublishingConnection> {
 
@@ -52,11 +52,11 @@ public final class ConnectionTester implements SessionListener<PublishingConnect
     private @Nullable PublishingConnection connection;
 
     /**
-     * One thing that has to work.
+     * The result of one step.
      *
      * @param step {@code name}, {@code tcp}, {@code tls}, {@code mqtt} or {@code publish}
-     * @param detail what was found, or what is wrong
-     * @param advice what to do; null where it works
+     * @param detail the finding or the error
+     * @param advice the remedy; null if the step succeeded
      */
     public record Step(
             String step,
@@ -99,7 +99,7 @@ public final class ConnectionTester implements SessionListener<PublishingConnect
         return tester.steps;
     }
 
-    /** The steps before CONNECT, for settings whose exact client ID a running connection uses with another login. */
+    /** The steps before CONNECT, for settings whose exact client ID a running connection uses with other credentials. */
     public static List<Step> runWithoutLogin(Network network, SessionSettings settings, LongSupplier nanoTime) {
         ConnectionTester tester = new ConnectionTester(network, settings, nanoTime);
         if (tester.transport()) {
@@ -179,7 +179,7 @@ public final class ConnectionTester implements SessionListener<PublishingConnect
         }
     }
 
-    /** Which certificate it was that is not trusted; empty where there was none. */
+    /** Describes the untrusted certificate; empty if the server presented none. */
     private String presented(SslSettings ssl) {
         SslSettings trusting =
                 new SslSettings(true, Verify.VERIFY_NONE, ssl.sni(), null, ssl.certfile(), ssl.keyfile(), ssl.alpn());

@@ -5,13 +5,12 @@ import java.util.Deque;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A part of the heap that many hold messages in. Each may hold as much as the others leave it: with few of them as much as is of
- * use, with many the same part of the whole. For a message that is larger than that, room is lent: as much as the whole again for
- * all together, or one message of whatever size. Thread-safe.
+ * A memory budget for messages, divided equally among its holders, up to a useful maximum for each. Room for a message that exceeds
+ * a share is lent: in total up to the budget once more, or one message of any size. Thread-safe.
  */
 public final class HeapShare {
 
-    /** Each holds at least so much: a few ordinary messages. */
+    /** The minimum share: a few ordinary messages. */
     private static final long LEAST = 64 << 10;
 
     private final long all;
@@ -23,15 +22,15 @@ public final class HeapShare {
     private record Loan(long bytes, Runnable granted) {}
 
     /**
-     * @param all bytes for all together
-     * @param most bytes that are of use to one
+     * @param all the budget, in bytes
+     * @param most the maximum share
      */
     public HeapShare(long all, long most) {
         this.all = all;
         this.most = most;
     }
 
-    /** One more begins to hold messages, until {@link #leave}. */
+    /** Adds a holder, until {@link #leave}. */
     public void join() {
         holders.incrementAndGet();
     }
@@ -48,7 +47,7 @@ public final class HeapShare {
     /**
      * Lends room until {@link #repay}.
      *
-     * @param granted run as soon as there is room, on the thread of whoever repays, where there is none now
+     * @param granted if there is no room now, runs once there is, on the thread that repays
      * @return whether there was room
      */
     public synchronized boolean borrow(long bytes, Runnable granted) {

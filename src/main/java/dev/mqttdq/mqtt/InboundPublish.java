@@ -7,10 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A PUBLISH from the broker. QoS 1 and 2 want {@link SubscribingConnection#acknowledge} with {@link #packetId}.
+ * A PUBLISH from the broker. QoS 1 and 2 require {@link SubscribingConnection#acknowledge} with {@link #packetId}.
  *
- * @param packetId means something on its own connection only; 0 at QoS 0
- * @param subscriptions the identifiers of the subscriptions that it comes for, where they have any
+ * @param packetId valid only on its own connection; 0 at QoS 0
+ * @param subscriptions the Subscription Identifiers of the matching subscriptions, if any
  * @param skipped why payload and properties were not decoded; null for a complete message
  */
 public record InboundPublish(

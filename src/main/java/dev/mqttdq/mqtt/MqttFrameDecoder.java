@@ -38,7 +38,7 @@ final class MqttFrameDecoder extends ByteToMessageDecoder {
 
     private final boolean v5;
 
-    /** @param largestMessage that is wanted; 0: no messages come in on this connection */
+    /** @param largestMessage the maximum size of a message; 0 if the connection receives none */
     MqttFrameDecoder(long largestMessage, boolean v5) {
         this.v5 = v5;
         this.largestMessage = largestMessage;

@@ -38,16 +38,16 @@ public final class Network implements AutoCloseable {
     private final HeapShare held = new HeapShare(MemoryBudget.OF_PROCESS.bufferBytes(), 16L << 20);
 
     private final TlsClients tlsClients = new TlsClients();
-    private final Map<BrokerSettings, CompletableFuture<Target>> underWay = new ConcurrentHashMap<>();
+    private final Map<BrokerSettings, CompletableFuture<Target>> lookups = new ConcurrentHashMap<>();
     /** By server and exact client ID, or by remote and index among its connections. */
     private final Map<List<Object>, SharedConnection> shared = new ConcurrentHashMap<>();
 
     /**
-     * Where an attempt to connect leads.
+     * The resolved destination of a connection attempt.
      *
-     * @param addresses of the server, or of the proxy before it, to be tried in this order
-     * @param tls with the certificates as they are in their files now; null: without TLS
-     * @param login as it is in its files now
+     * @param addresses of the server, or of its proxy, to be tried in this order
+     * @param tls with the current certificate files; null without TLS
+     * @param login from the current credential files
      */
     record Target(List<InetAddress> addresses, @Nullable TlsClient tls, Login login) {}
 
@@ -68,7 +68,7 @@ public final class Network implements AutoCloseable {
         return platform.random();
     }
 
-    /** What all may hold in memory of messages that come in and are not stored yet; of those that go out, as much again. */
+    /** The memory budget for received messages that are not stored yet. Outgoing messages may take as much again. */
     public HeapShare held() {
         return held;
     }
@@ -210,14 +210,14 @@ public final class Network implements AutoCloseable {
         return shared.computeIfAbsent(key, any -> new SharedConnection(this, platform.nextIoThread()));
     }
 
-    /** Completed on a thread that may wait, with the reason where there is no such target. */
+    /** Resolves the target on a thread that may block. */
     CompletableFuture<Target> find(BrokerSettings broker) {
-        CompletableFuture<Target> answer = underWay.computeIfAbsent(
-                broker, key -> CompletableFuture.supplyAsync(() -> look(key), platform.blockingTasks()));
-        return answer.whenComplete((target, failure) -> underWay.remove(broker, answer));
+        CompletableFuture<Target> lookup = lookups.computeIfAbsent(
+                broker, key -> CompletableFuture.supplyAsync(() -> resolve(key), platform.blockingTasks()));
+        return lookup.whenComplete((target, failure) -> lookups.remove(broker, lookup));
     }
 
-    private Target look(BrokerSettings broker) {
+    private Target resolve(BrokerSettings broker) {
         ProxyAddress proxy = broker.access().proxy();
         ServerAddress first = proxy == null ? broker.broker() : proxy.address();
         try {
@@ -233,7 +233,7 @@ public final class Network implements AutoCloseable {
         }
     }
 
-    /** What files hold, in a number that is another one where they hold something else. Fails where one cannot be read. */
+    /** A hash of the files' contents. Fails if one cannot be read. */
     CompletableFuture<Integer> fingerprint(List<Path> files) {
         return CompletableFuture.supplyAsync(
                 () -> {

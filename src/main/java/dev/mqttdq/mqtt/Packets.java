@@ -81,7 +81,7 @@ public final class Packets {
         };
     }
 
-    /** With the properties where the other side speaks MQTT 5. */
+    /** Includes the properties if the peer uses MQTT 5. */
     public static MqttPublishMessage publish(OutboundPublish publish, int packetId, boolean v5) {
         return publish(publish, packetId, v5, false, null);
     }
@@ -178,7 +178,7 @@ public final class Packets {
                         expiry));
     }
 
-    /** The keep alive that holds: the broker's, where it wants another one than the client. */
+    /** The effective keep-alive: the broker's, if it overrides the client's. */
     static Duration keepAlive(MqttConnAckMessage message, SessionSettings settings) {
         int wanted = (int) settings.keepalive().toSeconds();
         return Duration.ofSeconds(number(message, MqttProperties.SERVER_KEEP_ALIVE, wanted));
@@ -211,7 +211,7 @@ public final class Packets {
         return ((MqttMessageIdVariableHeader) message.variableHeader()).messageId();
     }
 
-    /** The reason code of an answer, of a DISCONNECT, or the worst of a SUBACK or UNSUBACK; 0 where there is none. */
+    /** The reason code of a response, of a DISCONNECT, or the worst of a SUBACK or UNSUBACK; 0 if there is none. */
     static int reasonCode(MqttMessage message) {
         if (message instanceof MqttSubAckMessage suback) {
             return suback.payload().reasonCodes().stream().reduce(0, Math::max);

@@ -43,7 +43,7 @@ public final class PublishProperties {
         }
     }
 
-    /** As received; what is only about the way here is left out. */
+    /** As received, without the properties that apply only to this connection. */
     public static MessageProperties decode(MqttProperties packed) {
         if (packed.isEmpty()) {
             return MessageProperties.NONE;

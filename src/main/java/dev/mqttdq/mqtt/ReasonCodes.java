@@ -55,7 +55,7 @@ public final class ReasonCodes {
             4, "bad user name or password",
             5, "not authorized");
 
-    /** Of DISCONNECT: what a broker says when it would have ended the connection whatever had been sent. */
+    /** The DISCONNECT codes whose cause is independent of any message. */
     private static final Set<Integer> OF_THE_BROKER =
             Set.of(0x88, 0x89, 0x8b, 0x8d, 0x8e, 0x96, 0x97, 0x98, 0x9c, 0x9d, 0x9f, 0xa0);
 

@@ -4,10 +4,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * How many bytes have come in and are not yet stored: what a bridge holds in memory outside the disk. One for all
- * connections of a bridge's session, so that a new connection does not begin with an empty account. While it is full, nothing
- * is read from the broker, and TCP slows that down: this bounds memory at every QoS, also with brokers that ignore our
- * Receive Maximum. Thread-safe.
+ * Counts the bytes that a bridge has received but not stored yet. All connections of its session share one, so that a reconnect does
+ * not reset it. While it is full, nothing is read, and TCP applies backpressure. This bounds memory at every QoS, even if the broker
+ * ignores our Receive Maximum. Thread-safe.
  */
 public final class ReceiveBudget {
 
@@ -17,7 +16,7 @@ public final class ReceiveBudget {
     private volatile Runnable reader = () -> {};
     private volatile boolean shut;
 
-    /** @param limit bytes from which on nothing more is read from the broker, as of now */
+    /** @param limit the current number of bytes at which reading stops */
     public ReceiveBudget(LongSupplier limit) {
         this.limit = limit;
     }
@@ -26,7 +25,7 @@ public final class ReceiveBudget {
         held.addAndGet(bytes);
     }
 
-    /** Takes off a message that is stored or given up. */
+    /** Subtracts a message that is stored or dropped. */
     public void release(long bytes) {
         if (held.addAndGet(-bytes) < limit.getAsLong() && full) {
             full = false;
@@ -34,7 +33,7 @@ public final class ReceiveBudget {
         }
     }
 
-    /** From now on nothing more is read from the broker, for good. */
+    /** Stops reading permanently. */
     public void shut() {
         shut = true;
         reader.run();
@@ -44,13 +43,13 @@ public final class ReceiveBudget {
         return held.get();
     }
 
-    /** Whether nothing is to be read until there is room again. */
+    /** Whether reading must pause until there is room again. */
     boolean isFull() {
         if (held.get() < limit.getAsLong()) {
             return false;
         }
         full = true;
-        // What was released just before is told to nobody.
+        // A release just before the flag was set has notified no listener.
         return held.get() >= limit.getAsLong();
     }
 

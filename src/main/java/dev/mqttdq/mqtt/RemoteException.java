@@ -9,20 +9,20 @@ import java.io.EOFException;
 import java.net.SocketException;
 import org.jspecify.annotations.Nullable;
 
-/** Why a broker did not take a connection or a message. */
+/** Why a connection or a message failed at a broker. */
 public class RemoteException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** The kinds that are told apart in {@code retried_by_reason}. */
+    /** The labels of {@code retried_by_reason}. */
     public enum Reason implements Labelled {
-        /** The broker answered with a reason code that is not success. */
+        /** The broker responded with an error code. */
         REASON_CODE,
-        /** No connection could be made. */
+        /** The connection attempt failed. */
         CONNECT_FAILED,
-        /** No answer in time. */
+        /** No response in time. */
         TIMEOUT,
-        /** The connection ended before the answer. */
+        /** The connection closed before the response. */
         CONNECTION_LOST,
         /** Anything else. */
         OTHER

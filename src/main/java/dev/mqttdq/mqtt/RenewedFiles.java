@@ -5,8 +5,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells when the files that connections to a broker are made with hold something else: login or certificates. Not before they have
- * stayed the same for a look, so that a key is there beside its certificate; and not while one cannot be read.
+ * Reports changes of a broker's credential and certificate files. It waits until they are unchanged for one more poll, so that a key
+ * matches its certificate, and until all are readable.
  *
  * <p>Belongs to the loop of the runtime, and ends with it.
  */

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  * How to connect.
  *
  * @param broker one with an address
- * @param sessionExpiry how long the broker keeps the session after the connection ended; zero: it keeps none, and forgets what it
- *     held for this client id (before MQTT 5: clean session)
- * @param receiveMaximum most unacknowledged messages towards us; 0: none come in on this connection
- * @param maxPacketSize of a message that comes in; a longer one is passed over
+ * @param sessionExpiry how long the broker keeps the session after a disconnect; zero to keep none, and to discard an earlier
+ *     session of this client ID (before MQTT 5: clean session)
+ * @param receiveMaximum maximum number of unacknowledged incoming messages; 0 if the connection receives none
+ * @param maxPacketSize of an incoming message; a larger one is skipped
  * @param will null for none
  */
 public record SessionSettings(
@@ -37,14 +37,14 @@ public record SessionSettings(
         }
     }
 
-    /** Of a client that only publishes, and for which the broker keeps nothing. */
+    /** For a client that only publishes, with a clean session. */
     public static SessionSettings ofPublisher(
             BrokerSettings broker, ProtocolVersion version, String clientId, Duration keepalive) {
         return new SessionSettings(
                 broker, version, clientId, keepalive, Duration.ZERO, 0, 0, null, ConnectionOptions.DEFAULT);
     }
 
-    /** Of one that messages come in for, as is configured for that broker. */
+    /** For a subscribing client, with the broker's settings. */
     public static SessionSettings ofReceiver(BrokerSettings broker, String clientId, Duration sessionExpiry) {
         return new SessionSettings(
                         broker,

@@ -18,10 +18,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a connection to a broker: a new {@link MqttConnection} for each attempt, and a back-off between
- * attempts. What a discarded connection still reports is not heard.
+ * attempts. Late events of a discarded connection are ignored.
  *
- * <p>The back-off begins anew only after a connection has proved itself: something was acknowledged on it
- * ({@link #proved}), or it lived for a minute. So a broker that accepts and closes is not asked in a tight loop.
+ * <p>The back-off is reset only after a connection has proved itself: something was acknowledged on it
+ * ({@link #proved}), or it lived for a minute. So a broker that accepts and closes is not retried in a tight loop.
  *
  * <p>Belongs to one {@link EventLoop}: all methods are to be called on it, and all listeners but one run there.
  */
@@ -139,7 +139,7 @@ public final class SupervisedSession {
         }
     }
 
-    /** Ends the connection with DISCONNECT and all attempts; the listener hears no more. */
+    /** Ends the connection with DISCONNECT and all attempts; the listener gets no further event. */
     public void stop() {
         stop(MqttConnection::disconnect);
     }
@@ -169,7 +169,7 @@ public final class SupervisedSession {
         }
     }
 
-    /** Begins a new connection at once, for login or certificates are new. */
+    /** Reconnects at once, because the credentials or certificates have changed. */
     public void reconnect() {
         reconnect("with rotated credentials or certificates");
     }
@@ -318,7 +318,7 @@ public final class SupervisedSession {
         }
     }
 
-    /** One attempt: hands what its connection reports over to the loop, where it counts only while it is the present one. */
+    /** One attempt. It passes its connection's events to the loop, which ignores them unless it is still the current one. */
     private final class Attempt<C extends MqttConnection> implements SessionListener<C> {
 
         private final SessionSettings settings;
