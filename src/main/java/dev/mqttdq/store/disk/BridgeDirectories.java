@@ -87,10 +87,31 @@ public final class BridgeDirectories implements BridgeLogs {
 
     @Override
     public synchronized Optional<LogId> find(String bridge) {
-        return known.keySet().stream()
-                .filter(directory -> bridge.equals(known.get(directory)) && new QueueLayout(directory, disk).exists())
-                .map(DiskLogStore::id)
-                .findFirst();
+        List<Path> listed = known.keySet().stream()
+                .filter(directory -> bridge.equals(known.get(directory)))
+                .toList();
+
+        return listed.stream()
+                .filter(directory -> new QueueLayout(directory, disk).exists())
+                .findFirst()
+                .or(() -> listed.stream().filter(this::isHalfAdopted).findFirst())
+                .map(DiskLogStore::id);
+    }
+
+    /** Whether a crash or an I/O error came between the rename of this directory and the update of its marker. */
+    private boolean isHalfAdopted(Path former) {
+        QueueLayout before = new QueueLayout(former, disk);
+        return Files.notExists(former) && known.keySet().stream().anyMatch(other -> hasMarkerOf(other, before));
+    }
+
+    private boolean hasMarkerOf(Path directory, QueueLayout former) {
+        try {
+            return new QueueLayout(directory, disk).hasMarkerOf(former);
+        } catch (StorageException e) {
+            // An unreadable directory must not stop other bridges. Its own bridge reports the cause.
+            log.debug("Cannot read the marker of {}", directory, e);
+            return false;
+        }
     }
 
     @Override

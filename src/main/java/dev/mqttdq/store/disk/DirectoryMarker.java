@@ -101,9 +101,14 @@ public final class DirectoryMarker {
 
     /** Makes the directory the owner's where it is that of another one, who has this name now. */
     void takeOver(DirectoryMarker former) {
-        if (former.owner.equals(storedOwner())) {
+        if (names(former)) {
             write();
         }
+    }
+
+    /** Whether the file names the owner of another marker. */
+    boolean names(DirectoryMarker other) {
+        return other.owner.equals(storedOwner());
     }
 
     /**

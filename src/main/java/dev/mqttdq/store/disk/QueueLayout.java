@@ -82,6 +82,8 @@ final class QueueLayout {
                 disk.createParent(directory);
                 disk.move(former, directory);
             }
+            // Otherwise a power failure could leave the new owner's marker under the old name, where nobody looks.
+            disk.syncParent(directory);
             mark.takeOver(old.mark);
             if (old.exists()) {
                 old.moveInto(this);
@@ -89,6 +91,10 @@ final class QueueLayout {
         } catch (IOException e) {
             throw DiskErrors.of("cannot take over " + former + " as", directory, e);
         }
+    }
+
+    boolean hasMarkerOf(QueueLayout other) {
+        return mark.names(other.mark);
     }
 
     /** The newest first, so that a crash leaves older ones, whose place is before those that have moved. */
@@ -111,6 +117,7 @@ final class QueueLayout {
         if (Files.exists(deadLetters()) && Files.notExists(other.deadLetters())) {
             disk.move(deadLetters(), other.deadLetters());
         }
+        disk.sync(other.directory);
         if (Files.notExists(deadLetters())) {
             purge();
         }
@@ -158,6 +165,10 @@ final class QueueLayout {
         try {
             Properties layout = read();
             int generation = generation(layout);
+            if (isTaken(generation)) {
+                // An interrupted change has used this number, and what is stored from now on has to follow.
+                write(partitions(), ++generation);
+            }
             if (Integer.toString(partitions).equals(layout.getProperty("partitions"))) {
                 return;
             }
@@ -170,12 +181,17 @@ final class QueueLayout {
         }
     }
 
+    private boolean isTaken(int generation) throws IOException {
+        return children(SURPLUS).stream().anyMatch(partition -> number(partition, 1) == generation);
+    }
+
     private boolean setAside(int generation) throws IOException {
         List<Path> present = children(PRESENT);
         for (Path partition : present) {
             Path target = directory.resolve("surplus-" + generation + "-" + partition.getFileName());
             disk.move(partition, target);
         }
+        disk.sync(directory);
         return !present.isEmpty();
     }
 

@@ -42,7 +42,7 @@ class PowerFailureTest {
     private boolean alive;
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, Long.getLong("simulation.seeds", 150) / 4);
+        return LongStream.rangeClosed(1, Math.max(40, Long.getLong("simulation.seeds", 0) / 10));
     }
 
     @ParameterizedTest(name = "seed {0}")

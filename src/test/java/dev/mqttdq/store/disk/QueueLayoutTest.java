@@ -51,14 +51,14 @@ class QueueLayoutTest {
     }
 
     @Test
-    void aChangeThatWasInterruptedIsFinishedAsOneGeneration() throws IOException {
+    void anInterruptedChangeIsFinished() throws IOException {
         prepareWithContent(3);
         Files.move(layout().partition(1), directory.resolve("surplus-1000-1"));
 
         layout().prepare(2);
 
-        assertThat(layout().surplus()).hasSize(1);
-        assertThat(contents(layout().surplus().get(0))).containsExactly("0 of 3", "1 of 3", "2 of 3");
+        assertThat(layout().surplus().stream().flatMap(generation -> contents(generation).stream()))
+                .containsExactlyInAnyOrder("0 of 3", "1 of 3", "2 of 3");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.mqttdq.store.disk;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.store.BridgeLogs;
 import dev.mqttdq.store.Engine;
 import dev.mqttdq.store.LogStore;
 import java.io.IOException;
@@ -110,6 +111,11 @@ public final class SimulatedDisk {
     /** For one run of the service. */
     public LogStore logs(InstantSource clock) {
         return new DiskLogStore(clock, disk);
+    }
+
+    /** For one run of the service. */
+    BridgeLogs bridgeLogs() {
+        return new BridgeDirectories(root, disk);
     }
 
     /** For one run of the service. */
