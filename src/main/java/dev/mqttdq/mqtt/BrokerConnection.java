@@ -200,7 +200,7 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
 
     @Override
     public void subscribe(String filter, int identifier, Qos qos, int retainHandling, Consumer<Suback> result) {
-        execute(() -> {
+        execute(() -> window().request(() -> {
             Pipeline current = pipeline();
             current.subscribing.add(filter);
             current.outbound.request(
@@ -210,16 +210,16 @@ final class BrokerConnection implements PublishingConnection, SubscribingConnect
                         current.subscribing.remove(filter);
                         result.accept(new Suback(code));
                     });
-        });
+        }));
     }
 
     @Override
     public void unsubscribe(List<String> filters, Consumer<@Nullable RemoteException> result) {
-        execute(() -> pipeline()
+        execute(() -> window().request(() -> pipeline()
                 .outbound
                 .request(
                         id -> Packets.unsubscribe(id, filters),
-                        code -> result.accept(RemoteException.ofReasonCode(code))));
+                        code -> result.accept(RemoteException.ofReasonCode(code)))));
     }
 
     @Override

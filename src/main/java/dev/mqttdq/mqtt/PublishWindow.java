@@ -30,6 +30,8 @@ final class PublishWindow {
     /** The senders with waiting messages. */
     private final Deque<Sender> turns = new ArrayDeque<>();
 
+    private final Deque<Runnable> requests = new ArrayDeque<>();
+
     private int inflight;
     private int unacknowledged;
     private int qos2;
@@ -59,6 +61,15 @@ final class PublishWindow {
         pump();
     }
 
+    /**
+     * Sends a SUBSCRIBE or UNSUBSCRIBE once the messages in flight are acknowledged, and ahead of the waiting ones. A broker may close the connection
+     * on either. If both were unanswered, each would keep clearing the other of suspicion, and neither would ever get through.
+     */
+    void request(Runnable send) {
+        requests.add(send);
+        pump();
+    }
+
     /** Discards the sender's waiting messages. Those in flight keep their place until the broker responds. */
     void withdraw(Sender sender) {
         sender.waiting.clear();
@@ -85,6 +96,13 @@ final class PublishWindow {
     }
 
     private void pump() {
+        while (!requests.isEmpty()) {
+            if (inflight > 0) {
+                outbound.confirmQos0();
+                return;
+            }
+            requests.remove().run();
+        }
         while (!rateLimited && !turns.isEmpty()) {
             Sender sender = turns.element();
             Entry next = sender.waiting.element();

@@ -102,6 +102,23 @@ class SharedConnectionTest {
     }
 
     @Test
+    void aSubscribeBehindAPoisonMessageDoesNotTakeTheBlame() {
+        SubscribingConnection subscriber = subscriber(ReceiveBudget.unlimited()).awaitConnection();
+        User<PublishingConnection> publisher = publisher(device);
+        BridgeMessage poison = remote.poison("t");
+        publisher
+                .awaitConnection()
+                .publish(
+                        new OutboundPublish("out/t", poison.payload(), poison.qos(), false, MessageProperties.NONE),
+                        failure -> {});
+        remote.runFor(SimulatedRemote.LATENCY.dividedBy(2));
+
+        subscriber.subscribe("in", 0, Qos.AT_LEAST_ONCE, 0, suback -> {});
+
+        assertThat(publisher.awaitFailure().isHangUp()).isTrue();
+    }
+
+    @Test
     void aCloseDuringASubscribeIsAttributedToItsFilter() {
         User<SubscribingConnection> user = subscriber(ReceiveBudget.unlimited());
         user.awaitConnection().subscribe("denied/#", 0, Qos.AT_LEAST_ONCE, 0, suback -> {});
