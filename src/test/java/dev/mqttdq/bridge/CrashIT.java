@@ -1,7 +1,6 @@
 package dev.mqttdq.bridge;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.BridgeStats;
 import dev.mqttdq.testkit.MessageLog;
@@ -11,12 +10,9 @@ import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.TcpProxy;
 import dev.mqttdq.testkit.TestBroker;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -25,16 +21,13 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /**
- * SIGKILL in every phase of a message's way: whatever the local broker acknowledged to the publisher arrives, first
- * arrivals of each topic in order, and the counters of the last process close.
- *
- * <p>The system property {@code crash.kills} says how often the test under load kills (2).
+ * A real SIGKILL with messages on disk and in flight: all arrive, in order per topic, and the counters of the next process add up. The
+ * simulation varies the moment.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ExtendWith(OutputCaptureExtension.class)
 class CrashIT {
 
-    private static final int KILLS = Integer.getInteger("crash.kills", 2);
     private static final int MAX_INFLIGHT = 32;
     private static final int CONNECTORS = 4;
     private static final String[] TOPICS = {
@@ -66,55 +59,6 @@ class CrashIT {
         toLocal.close();
         remote.close();
         local.close();
-    }
-
-    @Test
-    @Tag("slow")
-    void receivedAndNotStored(CapturedOutput output) {
-        ServiceProcess.Builder builder = service("received");
-        String[] topics = topics("received");
-        Random random = new Random();
-        try (Publisher publisher = Publisher.to(local).payloadBytes(1000);
-                Subscriber subscriber = Subscriber.to(remote, "fwd/received/#")) {
-            try (ServiceProcess service = builder.start().awaitReady()) {
-                service.status().awaitOk("received");
-                int killAt = random.nextInt(100);
-                for (int i = 0; i < 100; i++) {
-                    publishBothWays(publisher, 1, topics);
-                    if (i == killAt) {
-                        service.kill();
-                    }
-                }
-            }
-            for (int kill = 1; kill < KILLS; kill++) {
-                publishBothWays(publisher, 100, topics);
-                try (ServiceProcess service = builder.start()) {
-                    int killAt = subscriber.log().distinct() + 1 + random.nextInt(1000);
-                    await("a moment in the middle of the drain")
-                            .atMost(Duration.ofMinutes(1))
-                            .pollInterval(Duration.ofMillis(1))
-                            .until(() -> subscriber.log().distinct() >= killAt);
-                    service.kill();
-                }
-            }
-            assertThat(publisher.awaitAcknowledged()).isZero();
-            try (ServiceProcess service = builder.inside().start().awaitReady()) {
-                subscriber.awaitDistinct(KILLS * 1000);
-
-                assertComplete(subscriber.log(), publisher);
-                service.status().awaitClosed("received");
-                assertEndsCleanly(service, output);
-            }
-        }
-    }
-
-    /** The broker keeps the order of a topic within one QoS only. */
-    private static void publishBothWays(Publisher publisher, int count, String... topics) {
-        for (int i = 0; i < count; i++) {
-            for (int topic = 0; topic < topics.length; topic++) {
-                publisher.publish(topics[topic], 1 + topic % 2);
-            }
-        }
     }
 
     /** Two bridges of one service: the remote of the first refuses, that of the second does not answer. */
@@ -164,54 +108,6 @@ class CrashIT {
         } finally {
             toRemote.resume();
         }
-    }
-
-    @Test
-    @Tag("slow")
-    void exactlyOnceMessagesOverTwoKillsAndFiveCuts(CapturedOutput output) {
-        ServiceProcess.Builder builder = service("qos2");
-        String[] topics = topics("qos2");
-        try (Publisher publisher = Publisher.to(local);
-                Subscriber subscriber = Subscriber.to(remote, "fwd/qos2/#")) {
-            try (ServiceProcess service = builder.start().awaitReady()) {
-                service.status().awaitOk("qos2");
-                publisher.publishEach(40, 2, topics);
-                toRemote.cut();
-                publisher.publishEach(20, 2, topics);
-                toLocal.cut();
-                publisher.publishEach(20, 2, topics);
-                service.kill();
-            }
-            publisher.publishEach(20, 2, topics);
-            try (ServiceProcess service = builder.start().awaitReady()) {
-                subscriber.awaitDistinct(900);
-                toRemote.cut();
-                publisher.publishEach(40, 2, topics);
-                service.status().awaitOk("qos2");
-                publisher.publishEach(10, 2, topics);
-                service.kill();
-            }
-            publisher.publishEach(20, 2, topics);
-            try (ServiceProcess service = builder.inside().start().awaitReady()) {
-                subscriber.awaitDistinct(1000);
-                toLocal.cut();
-                publisher.publishEach(20, 2, topics);
-                toRemote.cut();
-                publisher.publishEach(10, 2, topics);
-                assertThat(publisher.awaitAcknowledged()).isZero();
-
-                subscriber.awaitDistinct(2000);
-
-                assertComplete(subscriber.log(), publisher);
-                assertThat(subscriber.log().distinct()).isEqualTo(2000);
-                assertThat(service.status().awaitClosed("qos2").drop()).isZero();
-                assertEndsCleanly(service, output);
-            }
-        }
-    }
-
-    private ServiceProcess.Builder service(String bridge) {
-        return service(bridge, bridge(bridge, "far"));
     }
 
     private ServiceProcess.Builder service(String name, String bridges) {

@@ -22,13 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Twenty resets of each link while messages of QoS 1 and 2 pass over it. Most of the time it waits for back-offs. */
+/** Real TCP resets on each link while messages of QoS 1 and 2 pass over it. The simulation varies their timing. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("slow")
 class LinkCutsIT {
 
-    private static final int CUTS = 20;
+    private static final int CUTS = 2;
     private static final int BATCH = 10;
     private static final int TOPICS = 10;
     private static final int CONNECTORS = 4;

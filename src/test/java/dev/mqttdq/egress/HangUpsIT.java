@@ -87,15 +87,18 @@ class HangUpsIT {
     record Case(Taboo taboo, ProtocolVersion version, int after, int connections, int retries) {}
 
     /** Connections and retries in turn, so that each value meets each of another kind. */
+    /** One case for each cause. The simulation varies the position in the backlog and the other settings. */
     static Stream<Case> cases() {
         AtomicInteger turn = new AtomicInteger();
-        return Stream.of(Taboo.values())
-                .flatMap(taboo -> Stream.of(ProtocolVersion.V4, ProtocolVersion.V5)
-                        .flatMap(version -> Stream.of(0, MESSAGES / 2, MESSAGES).map(after -> {
-                            int number = turn.getAndIncrement();
-                            int connections = number % 2 == 0 ? 1 : 4;
-                            return new Case(taboo, version, after, connections, number / 2 % 2 == 0 ? -1 : 3);
-                        })));
+        return Stream.of(Taboo.values()).map(taboo -> {
+            int number = turn.getAndIncrement();
+            return new Case(
+                    taboo,
+                    number % 2 == 0 ? ProtocolVersion.V4 : ProtocolVersion.V5,
+                    number % 3 * MESSAGES / 2,
+                    number % 2 == 0 ? 1 : 4,
+                    number / 2 % 2 == 0 ? -1 : 3);
+        });
     }
 
     @ParameterizedTest
