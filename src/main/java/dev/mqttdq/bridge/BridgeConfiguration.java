@@ -45,7 +45,7 @@ class BridgeConfiguration {
             LongSupplier nanoTime,
             Network network) {
         BridgeContext context = new BridgeContext(
-                (directory, id, settings, counters) -> queues.begin(directory, id, settings, counters, false),
+                queues::begin,
                 engine,
                 new SessionStore(engine.catalog(), "local-sessions.properties"),
                 flows,

@@ -231,7 +231,8 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                                 log,
                                 new PartitionId(bridge + "-orphan", 0),
                                 PartitionSettings.UNLIMITED,
-                                new QueueCounters());
+                                new QueueCounters(),
+                                false);
                 context.network().platform().waiter().awaitCompletion(opening);
                 try (PartitionQueue open = PartitionQueues.await(opening)) {
                     messages += open.snapshot().messages();

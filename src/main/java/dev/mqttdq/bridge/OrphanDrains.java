@@ -139,7 +139,7 @@ final class OrphanDrains {
                         context.engine().bridgeLogs().layout(root).current()) {
                     PartitionId id = new PartitionId(name, partitions.size());
                     partitions.add(awaitOpen(
-                            context.partitions().begin(partition, id, PartitionSettings.UNLIMITED, counters)));
+                            context.partitions().begin(partition, id, PartitionSettings.UNLIMITED, counters, false)));
                 }
                 flow = new InboundFlow(
                         name + "-orphan",

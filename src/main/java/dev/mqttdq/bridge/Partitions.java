@@ -62,7 +62,7 @@ final class Partitions {
     interface Opener {
 
         CompletableFuture<PartitionQueue> begin(
-                LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters);
+                LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters, boolean countFound);
     }
 
     private static PartitionSettings partitionSettings(BridgeSettings settings) {
@@ -93,9 +93,13 @@ final class Partitions {
                                 layout.deadLetters(),
                                 new PartitionId(settings.name() + "-dead", 0),
                                 how,
-                                new QueueCounters())));
+                                new QueueCounters(),
+                                false)));
         List<List<LogId>> generations = new ArrayList<>(layout.earlier());
         generations.add(0, layout.current());
+        // A partition counts its own backlog if the counters know of none, because a failing disk may let it open much
+        // later.
+        boolean countFound = counters.enqueue() == counters.dequeue();
         Map<LogId, CompletableFuture<PartitionQueue>> opening = new HashMap<>();
         for (LogId log : generations.stream().flatMap(List::stream).toList()) {
             try {
@@ -105,7 +109,8 @@ final class Partitions {
                                 log,
                                 new PartitionId(settings.name(), opening.size()),
                                 partitionSettings(settings),
-                                counters));
+                                counters,
+                                countFound));
             } catch (RuntimeException e) {
                 opening.put(log, CompletableFuture.failedFuture(e));
             }

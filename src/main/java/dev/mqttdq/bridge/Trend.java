@@ -84,6 +84,8 @@ final class Trend {
 
     /** Null beyond the horizon, which includes the infinity or NaN of a division by zero. */
     private static @Nullable Instant after(double seconds, Instant now) {
-        return seconds <= HORIZON.toSeconds() ? now.plusSeconds((long) seconds).truncatedTo(ChronoUnit.SECONDS) : null;
+        return seconds >= 0 && seconds <= HORIZON.toSeconds()
+                ? now.plusSeconds((long) seconds).truncatedTo(ChronoUnit.SECONDS)
+                : null;
     }
 }

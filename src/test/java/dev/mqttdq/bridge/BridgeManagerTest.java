@@ -438,11 +438,12 @@ class BridgeManagerTest {
         write(bridges);
         configurations = ConfigurationInFile.of(directory.resolve("bridges.conf"), directory.resolve("data"));
         BridgeContext parts = new BridgeContext(
-                (path, id, settings, counters) -> {
+                (path, id, settings, counters, countFound) -> {
                     if (broken.contains(id.bridge()) || broken.contains(id.toString())) {
                         throw new IllegalStateException("broken on purpose");
                     }
-                    return queues.begin(path, id, settings, counters, false).thenApply(this::watched);
+                    return queues.begin(path, id, settings, counters, countFound)
+                            .thenApply(this::watched);
                 },
                 engine(),
                 new SessionStore(new DiskCatalog(directory), "data/local-sessions.properties"),

@@ -51,6 +51,13 @@ class TrendTest {
     }
 
     @Test
+    void countersThatDisagreeYieldNoEstimate() {
+        look(0, waits(-5, 900, true));
+
+        assertThat(look(60, waits(-5, 900, true)).drainedAt()).isNull();
+    }
+
+    @Test
     void foretellsNothingFromOneMomentOrFromWhatWasBeforeAnOutage() {
         assertThat(look(0, waits(10, 0, true)).fullAt()).isNull();
         assertThat(look(60, waits(900, 900, false)).fullAt()).isNull();
