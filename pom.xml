@@ -683,7 +683,7 @@
       <properties>
         <!-- The slow tests run in the default executions, which have several forks. -->
         <excludedGroups>system</excludedGroups>
-        <simulation.seeds>500</simulation.seeds>
+        <simulation.seeds>2000</simulation.seeds>
       </properties>
       <build>
         <plugins>

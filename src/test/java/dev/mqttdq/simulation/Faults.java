@@ -88,7 +88,11 @@ final class Faults {
             case SILENT_LINK -> impair(link, Link.State.SILENT, duration);
             case ONE_WAY_LINK -> impair(link, Link.State.ONE_WAY, duration);
             case BROKER_RESTART -> broker.restart();
-            case FOREIGN_CLIENT -> broker.replaceSessions("emqx-dq-");
+            case FOREIGN_CLIENT ->
+                scenario.configuration()
+                        .bridges()
+                        .values()
+                        .forEach(any -> broker.replaceSessions(any.clientidPrefix()));
             case DENIED_TOPIC -> during(duration, on -> broker.deniedSuffix = on ? "/t1" : null);
             case POISON -> world.publish(bridge, "poison" + random.nextInt(2), random.nextInt(3), 0, true);
             case CONSUMER_RECONNECT -> world.consumers.reconnect();

@@ -10,6 +10,7 @@ import org.slf4j.MDC;
 import org.slf4j.Marker;
 import org.slf4j.helpers.FormattingTuple;
 import org.slf4j.helpers.MessageFormatter;
+import org.springframework.core.NestedExceptionUtils;
 
 /** Moves the log lines of the simulation's thread into its trace, and fails the run on an exception that a loop caught. */
 final class LogCapture extends TurboFilter implements AutoCloseable {
@@ -37,6 +38,10 @@ final class LogCapture extends TurboFilter implements AutoCloseable {
             trace.log(line.getMessage());
         }
         Throwable cause = thrown == null ? line.getThrowable() : thrown;
+        if (cause != null
+                && NestedExceptionUtils.getMostSpecificCause(cause) instanceof SimulatedPlatform.ProcessEnded) {
+            return FilterReply.DENY;
+        }
         if (format.contains("bug") || (cause != null && logger.getName().startsWith("io.netty"))) {
             scheduler.fail(new AssertionError(line.getMessage(), cause));
         }

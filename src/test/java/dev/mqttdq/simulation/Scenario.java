@@ -3,6 +3,9 @@ package dev.mqttdq.simulation;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.reload.ConfigurationSources;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -100,12 +103,14 @@ final class Scenario {
     private final Set<String> removed = new TreeSet<>();
     private final Set<String> disabled = new TreeSet<>();
     private final int consumers;
+    private final String defaults;
     private String remote = "";
     private Configuration configuration;
 
     Scenario(Random random, Path dataDir) {
         this.random = random;
         this.dataDir = dataDir;
+        defaults = random.nextBoolean() ? "v1" : "v2";
         consumers = random.nextInt(3) > 0 ? 0 : 1 + random.nextInt(2);
         do {
             remote = choose(REMOTE_SETTINGS);
@@ -153,6 +158,8 @@ final class Scenario {
     /** Returns false if the settings are invalid. */
     private boolean load() {
         try {
+            // Otherwise it would be random.
+            Files.writeString(dataDir.resolve("site-id"), "0a1b2c3d");
             configuration = ConfigurationSources.hocon(toString())
                     .property("mqtt-dq.data-dir", dataDir.toString())
                     .property("mqtt-dq.node-name", "node")
@@ -160,6 +167,8 @@ final class Scenario {
             return true;
         } catch (InvalidConfigurationException e) {
             return false;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -247,7 +256,8 @@ final class Scenario {
 
     @Override
     public String toString() {
-        return "local.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
+        return "defaults = " + defaults
+                + "\nlocal.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
                         .formatted(LOCAL_PORT, REMOTE_PORT, remote)
                 + fixed.keySet().stream()
                         .filter(route -> !removed.contains(route))

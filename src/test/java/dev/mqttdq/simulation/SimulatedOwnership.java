@@ -19,7 +19,7 @@ final class SimulatedOwnership implements Ownership {
     /** Stopping waits for the source and for messages in flight. */
     private static final Duration STOP_TIME = Duration.ofSeconds(30);
 
-    final class Term implements Lease {
+    static final class Term implements Lease {
         private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
         private long lostAt = Long.MAX_VALUE;
 

@@ -57,7 +57,7 @@ final class SimulatedService implements ActiveConfiguration {
     }
 
     /** @param ok whether it reports no problem */
-    record Status(boolean ok, boolean subscribed, long dropped, long heldInMemory, String text) {}
+    record Status(boolean ok, boolean subscribed, long dropped, long backlog, long heldInMemory, String text) {}
 
     final SimulatedPlatform platform;
     final SimulatedOwnership ownership;
@@ -161,6 +161,7 @@ final class SimulatedService implements ActiveConfiguration {
                             queue.problem() == null,
                             queue.localConnected(),
                             queue.dropped() + queue.expired() + queue.replaced(),
+                            queue.messages(),
                             0,
                             queue.toString()));
         }
@@ -170,6 +171,7 @@ final class SimulatedService implements ActiveConfiguration {
                         bridge.status() == BridgeStatus.OK,
                         bridge.local() == BridgeSnapshot.Local.SUBSCRIBED,
                         bridge.drop(),
+                        bridge.enqueue() - bridge.dequeue(),
                         bridge.inflight() + bridge.backlog(),
                         name + " " + bridge.status() + ": " + bridge.statusReason()))
                 .findFirst();

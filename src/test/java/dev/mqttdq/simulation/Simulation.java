@@ -160,6 +160,7 @@ final class Simulation {
         } else {
             ledger.explained(route);
         }
+        ledger.require(status.backlog() >= 0, "%s counts a backlog of %d", route, status.backlog());
         if (status.subscribed() && !world.scenario.isDisabled(route)) {
             ledger.subscribedAgain(route);
         }

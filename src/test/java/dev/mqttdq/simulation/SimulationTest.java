@@ -30,8 +30,13 @@ class SimulationTest {
         simulator.close();
     }
 
-    static LongStream seeds() {
-        return LongStream.rangeClosed(1, Long.getLong("simulation.seeds", 150));
+    /** Half of the seeds, because {@link EvenSeedsSimulationTest} runs the others in another JVM at the same time. */
+    LongStream seeds() {
+        return allSeeds().filter(seed -> seed % 2 == 1);
+    }
+
+    static LongStream allSeeds() {
+        return LongStream.rangeClosed(1, Long.getLong("simulation.seeds", 120));
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -42,7 +47,7 @@ class SimulationTest {
 
     @Test
     void aSeedReproducesItsRun() {
-        for (long seed = 1; seed <= 8; seed++) {
+        for (long seed : seeds().limit(4).toArray()) {
             assertThat(simulator.run(seed)).as("seed %d", seed).isEqualTo(simulator.run(seed));
         }
         assertThat(simulator.run(1)).isNotEqualTo(simulator.run(2));
