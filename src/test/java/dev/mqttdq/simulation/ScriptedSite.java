@@ -1,0 +1,190 @@
+package dev.mqttdq.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.bridge.BridgeAssembly;
+import dev.mqttdq.bridge.BridgeSnapshot;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.reload.ActiveConfiguration;
+import dev.mqttdq.config.reload.ConfigurationListener;
+import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.mqtt.Network;
+import dev.mqttdq.store.Engine;
+import dev.mqttdq.store.PartitionQueues;
+import dev.mqttdq.store.disk.SimulatedDisk;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.integration.config.EnableIntegration;
+import org.springframework.integration.dsl.context.IntegrationFlowContext;
+import org.springframework.util.FileSystemUtils;
+
+/** The production bridges between two {@link ScriptedBroker}s, for a test that scripts one scenario in virtual time. */
+final class ScriptedSite implements AutoCloseable {
+
+    private static final int LOCAL_PORT = 1883;
+
+    /** Longer than the reconnect back-off and the waits of a restore. */
+    private static final Duration QUIET_TIME = Duration.ofMinutes(2);
+
+    @EnableIntegration
+    static class Integration {}
+
+    private record FixedConfiguration(Configuration current) implements ActiveConfiguration {
+
+        @Override
+        public boolean isComplete() {
+            return true;
+        }
+
+        @Override
+        public void whenComplete(Runnable task) {
+            task.run();
+        }
+
+        /** A script changes the configuration by restarting. */
+        @Override
+        public void addListener(ConfigurationListener listener) {}
+    }
+
+    private final Random random = new Random(1);
+    private final Scheduler scheduler = new Scheduler(random);
+
+    final ScriptedBroker local = new ScriptedBroker();
+    final ScriptedBroker cloud = new ScriptedBroker();
+    final Link uplink = new Link(scheduler, cloud, Duration.ofMillis(20));
+
+    private final Link loopback = new Link(scheduler, local, Duration.ofMillis(1));
+    private final AnnotationConfigApplicationContext context =
+            new AnnotationConfigApplicationContext(Integration.class);
+    private final LogCapture logs = new LogCapture(scheduler, new Trace(scheduler));
+    private final Path directory;
+    private int starts;
+    private int crashes;
+    private @Nullable SimulatedPlatform platform;
+    private @Nullable BridgeAssembly bridges;
+
+    ScriptedSite(Path directory) {
+        this.directory = directory;
+    }
+
+    void start(String settings) {
+        begin(settings);
+        run();
+    }
+
+    /** Starts a process. The settings need not name the servers of {@code local} and {@code remotes.cloud}. */
+    void begin(String settings) {
+        Configuration configuration = ConfigurationSources.hocon("""
+                        local.server = "127.0.0.1:%d"
+                        remotes.cloud { server = "127.0.0.1:%d", max_reconnect_delay_s = 5 }
+                        """.formatted(LOCAL_PORT, LOCAL_PORT + 1) + settings)
+                .property("mqtt-dq.data-dir", data().toString())
+                .property("mqtt-dq.node-name", "node")
+                .load();
+        SimulatedPlatform process =
+                new SimulatedPlatform(scheduler, random, port -> port == LOCAL_PORT ? loopback : uplink);
+        platform = process;
+        Engine engine =
+                new SimulatedDisk(data(), create("links-" + ++starts), random).engine(configuration, scheduler.clock());
+        bridges = BridgeAssembly.of(
+                new FixedConfiguration(configuration),
+                engine,
+                new PartitionQueues(
+                        engine.logs(), scheduler.clock(), scheduler::nanoTime, () -> process, Runnable::run),
+                new Flows(context.getBean(IntegrationFlowContext.class)),
+                new Network(process),
+                scheduler::nanoTime,
+                scheduler.clock());
+        bridges.lifecycle().start();
+    }
+
+    void run() {
+        run(QUIET_TIME);
+    }
+
+    void run(Duration duration) {
+        scheduler.runUntil(() -> false, duration);
+    }
+
+    void runUntil(BooleanSupplier condition) {
+        assertThat(scheduler.runUntil(condition, QUIET_TIME)).isTrue();
+    }
+
+    void pause(String bridge, boolean paused) {
+        if (paused) {
+            bridges.operations().pause(bridge);
+        } else {
+            bridges.operations().resume(bridge);
+        }
+        run();
+    }
+
+    void hangStorage(Duration duration) {
+        platform.hangStorageUntil(scheduler.nanoTime() + duration.toNanos());
+    }
+
+    /** Cuts the uplink, makes these changes meanwhile, and lets the bridges recover. */
+    void duringOutage(Runnable changes) {
+        uplink.setState(Link.State.REFUSING);
+        run(Duration.ofSeconds(5));
+        changes.run();
+        run(Duration.ofSeconds(5));
+        uplink.setState(Link.State.UP);
+        run();
+    }
+
+    BridgeSnapshot bridge(String name) {
+        return bridges.operations().bridges().stream()
+                .filter(bridge -> bridge.name().equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    void stop() {
+        if (platform != null) {
+            bridges.lifecycle().stop();
+            run(Duration.ofSeconds(5));
+            platform.close();
+            platform = null;
+        }
+    }
+
+    /** The next process gets the files as they are now. This one is then stopped only to release its locks and flows. */
+    void crash() throws IOException {
+        Path files = data();
+        crashes++;
+        FileSystemUtils.copyRecursively(files, data());
+        List.of(uplink, loopback).forEach(link -> link.setState(Link.State.REFUSING));
+        stop();
+        List.of(uplink, loopback).forEach(link -> link.setState(Link.State.UP));
+    }
+
+    private Path data() {
+        return create("data-" + crashes);
+    }
+
+    private Path create(String name) {
+        try {
+            return Files.createDirectories(directory.resolve(name));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        try (context;
+                logs) {
+            stop();
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package dev.mqttdq.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.bridge.BridgeStatus;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Subscribing, resuming and ending source sessions, with the production bridges in virtual time. */
+class SessionScenariosTest {
+
+    private static final String SHARED = "remotes.cloud.clientid = device\n";
+
+    private ScriptedSite site;
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        site = new ScriptedSite(directory);
+    }
+
+    @AfterEach
+    void close() {
+        site.close();
+    }
+
+    private static String down(String name, String filters) {
+        return "bridges.%s { source = cloud, remote = local, filter_topic = %s, remote_topic = \"${topic}\" }%n"
+                .formatted(name, filters);
+    }
+
+    /** A session that replays retained messages when it subscribes again. */
+    private String replaying(String version, int retainHandling) {
+        site.cloud.supportsV5 = !version.equals("auto");
+        return "remotes.cloud { proto_ver = %s, retain_handling = %d }%n".formatted(version, retainHandling);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"v4, 1", "v5, 0"})
+    void onlyARefusedFilterIsRequestedAgain(String version, int retainHandling) {
+        site.cloud.retain(1, "cmd/door", "open");
+        site.cloud.refused.add("secret");
+
+        site.start(replaying(version, retainHandling) + down("down", "[\"cmd/#\", secret]"));
+        site.duringOutage(() -> {});
+
+        assertThat(site.bridge("down").statusReason()).contains("refuses secret");
+        assertThat(site.cloud.subscribeRequests).containsOnlyOnce("cmd/#");
+        assertThat(site.local.values("cmd/door")).containsExactly("open");
+
+        site.cloud.refused.clear();
+        site.run(Duration.ofMinutes(10));
+        assertThat(site.bridge("down").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @Test
+    void aFilterThatClosesTheConnectionIsNamedAndTheOthersWork() {
+        site.cloud.fatal.addAll(List.of("bad", "worse"));
+
+        site.begin(replaying("v4", 1) + down("down", "[bad, worse, \"cmd/#\"]"));
+        site.runUntil(() -> site.cloud.subscribeRequests.contains("bad"));
+
+        boolean named = false;
+        for (int second = 0; second < 300; second++) {
+            site.run(Duration.ofSeconds(1));
+            String reason = String.valueOf(site.bridge("down").statusReason());
+            assertThat(reason).doesNotContain("client ID");
+            named |= reason.contains("bad: it closes the connection");
+        }
+        assertThat(named).isTrue();
+        site.cloud.publish("cmd/door", "close");
+        site.run();
+        assertThat(site.local.values("cmd/door")).contains("close");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"v4, 1", "auto, 1", "v5, 0"})
+    void reconnectsAndRestartsReplayNothing(String version, int retainHandling) throws IOException {
+        String settings = replaying(version, retainHandling) + down("down", "\"cmd/#\"");
+        site.cloud.retain(1, "cmd/door", "open");
+        site.start(settings);
+
+        site.duringOutage(() -> {});
+        site.crash();
+        site.start(settings);
+        site.duringOutage(site::stop);
+        site.start(settings);
+
+        assertThat(site.local.values("cmd/door")).containsExactly("open");
+        assertThat(site.cloud.subscribeRequests).containsOnlyOnce("cmd/#");
+        assertThat(site.bridge("down").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"v4, 1", "v5, 0"})
+    void subscribesAgainAfterALostConnack(String version, int retainHandling) {
+        site.start(replaying(version, retainHandling) + down("down", "\"cmd/#\""));
+
+        loseTheSessionAndTheNextConnack();
+        site.uplink.setState(Link.State.UP);
+        site.run();
+
+        assertReceives();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"v4, 1", "v5, 0", "v5, 1"})
+    void subscribesAgainAfterACrashDuringAnUnansweredConnect(String version, int retainHandling) throws IOException {
+        String settings = replaying(version, retainHandling) + down("down", "\"cmd/#\"");
+        site.start(settings);
+
+        loseTheSessionAndTheNextConnack();
+        site.crash();
+        site.start(settings);
+
+        assertReceives();
+    }
+
+    @Test
+    void subscribesAgainAfterAStopDuringAnUnansweredConnect() {
+        String settings = replaying("v4", 1) + down("down", "\"cmd/#\"");
+        site.start(settings);
+
+        loseTheSessionAndTheNextConnack();
+        site.stop();
+        site.uplink.setState(Link.State.UP);
+        site.start(settings);
+
+        assertReceives();
+    }
+
+    /** Only the stored protocol version shows that {@code auto} will fall back. */
+    @ParameterizedTest
+    @CsvSource({"v4, 1", "auto, 1", "v5, 0"})
+    void subscribesAgainAfterACrashDuringTheFirstConnectOfAProcess(String version, int retainHandling)
+            throws IOException {
+        String settings = replaying(version, retainHandling) + down("down", "\"cmd/#\"");
+        site.start(settings);
+        site.stop();
+        site.cloud.restart();
+
+        site.begin(settings);
+        site.runUntil(() -> site.cloud.clientIds().contains("mqtt-dq-cloud.down"));
+        site.crash();
+        site.start(settings);
+
+        assertReceives();
+    }
+
+    private void loseTheSessionAndTheNextConnack() {
+        site.cloud.restart();
+        site.run(Duration.ofMillis(25));
+        site.uplink.setState(Link.State.ONE_WAY);
+        site.runUntil(() -> site.cloud.clientIds().contains("mqtt-dq-cloud.down"));
+    }
+
+    private void assertReceives() {
+        site.cloud.publish("cmd/door", "close");
+        site.run();
+        assertThat(site.local.values("cmd/door")).containsExactly("close");
+    }
+
+    @Test
+    void severalBridgesSubscribeOnOneExactClientId() {
+        String settings = SHARED + down("a", "\"a/#\"") + down("b", "\"b/#\"");
+        site.start(settings);
+        site.stop();
+        site.cloud.publish("a/1", "for a");
+        site.cloud.publish("b/1", "for b");
+
+        site.start(settings);
+
+        assertThat(site.cloud.clientIds()).containsExactly("device");
+        assertThat(List.of(site.bridge("a"), site.bridge("b"))).allSatisfy(bridge -> {
+            assertThat(bridge.publish()).isOne();
+            assertThat(bridge.drop()).isZero();
+        });
+    }
+
+    @Test
+    void aBridgeThatCannotStoreIsNamedByTheOthersAndCountsItsLostMessages() {
+        int messages = 48;
+        // The retries of this filter wait for responses, so the connection has to keep reading.
+        site.cloud.refused.add("c");
+        site.start(SHARED + down("a", "\"a/#\"") + down("b", "\"b/#\"") + down("c", "c"));
+
+        site.hangStorage(Duration.ofMinutes(3));
+        // More than a bridge may hold in memory, at a QoS that the broker does not redeliver.
+        for (int i = 0; i < messages; i++) {
+            site.cloud.retain(0, "b/1", "x".repeat(500_000));
+        }
+        site.run();
+        assertThat(site.bridge("a").statusReason()).contains("not storing its own: b");
+
+        site.run();
+        assertThat(site.bridge("b").drop())
+                .isPositive()
+                .isEqualTo(messages - site.bridge("b").publish());
+    }
+
+    /** A removed bridge is drained, and a disabled one is not. Neither may end the session of the other. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aBridgeLeavesASharedSessionWithoutEndingIt(boolean removed) {
+        String a = SHARED + down("a", "\"a/#\"");
+        String b = down("b", "\"b/#\"");
+        site.start(a + b);
+        site.stop();
+        site.cloud.publish("b/1", "for b");
+        site.cloud.publish("a/1", "for a");
+
+        site.start(removed ? a : a + b + "bridges.b.enable = false");
+
+        assertThat(site.cloud.filtersOf("device")).contains("a/#").doesNotContain("b/#");
+        assertThat(site.local.values("a/1")).contains("for a");
+        assertThat(site.bridge("a").status()).isEqualTo(BridgeStatus.OK);
+        assertThat(site.cloud.sessionsCreated).isOne();
+    }
+}
