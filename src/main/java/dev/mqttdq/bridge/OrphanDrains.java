@@ -9,6 +9,7 @@ import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.SessionRuntime;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.OrphanQueue;
@@ -17,8 +18,6 @@ import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionQueues;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
-import dev.mqttdq.store.StorageException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -39,15 +38,15 @@ final class OrphanDrains {
 
     private static final Logger log = LoggerFactory.getLogger(OrphanDrains.class);
 
-    private static final Duration OPEN_POLL = Duration.ofMinutes(1);
-
     private final BridgeContext context;
+    private final Waiter waiter;
     private final StoredSelections selections;
     private final Map<String, Drain> running = new HashMap<>();
     private final RepeatedWarning failures;
 
     OrphanDrains(BridgeContext context) {
         this.context = context;
+        waiter = context.network().platform().waiter();
         selections = new StoredSelections(context.engine().catalog());
         failures = new RepeatedWarning(context.nanoTime());
     }
@@ -95,18 +94,8 @@ final class OrphanDrains {
 
     /** Closes all orphaned queues, so that they can be adopted, counted or purged. A hung volume delays this only up to a timeout. */
     void stop() {
-        List<Drain> drains = List.copyOf(running.values());
+        waiter.awaitAll(running.values().stream().map(this::beginStop).toList(), LifecycleManager.Times.DEFAULT.stop());
         running.clear();
-        if (drains.isEmpty()) {
-            return;
-        }
-        CompletableFuture<?> stopped =
-                CompletableFuture.allOf(drains.stream().map(this::beginStop).toArray(CompletableFuture[]::new));
-        try {
-            drains.get(0).loop.await(stopped, LifecycleManager.Times.DEFAULT.stop());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /** Drains stop in parallel, because each may wait several seconds for its broker. */
@@ -161,15 +150,7 @@ final class OrphanDrains {
 
         /** Has no timeout, because recovery takes longer the larger the queue is. */
         private PartitionQueue awaitOpen(CompletableFuture<PartitionQueue> opening) {
-            try {
-                while (!loop.await(opening, OPEN_POLL)) {
-                    log.debug("Still opening the orphaned queue of the broker session {}", clientId);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                var unused = opening.thenAcceptAsync(PartitionQueue::close, context.blockingTasks());
-                throw new StorageException(StorageException.Kind.CLOSED, "interrupted while opening its queue", e);
-            }
+            waiter.awaitCompletion(opening);
             return PartitionQueues.await(opening);
         }
 

@@ -90,12 +90,8 @@ final class FilterRequests {
         refused.clear();
     }
 
-    /**
-     * Returns whether a request may have caused the disconnect.
-     *
-     * @param working filters that are known to be granted, and so did not cause it
-     */
-    boolean disconnected(RemoteException reason, List<TopicFilter> working) {
+    /** @param working filters that are known to be granted, and so did not cause the disconnect */
+    void disconnected(RemoteException reason, List<TopicFilter> working) {
         working.forEach(unanswered::remove);
         boolean suspected = !unanswered.isEmpty() && reason.mayRefuseSubscription();
         isolating |= suspected;
@@ -103,7 +99,6 @@ final class FilterRequests {
             closes.merge(unanswered.iterator().next(), 1, Integer::sum);
         }
         clear();
-        return suspected;
     }
 
     /** Forgets the requests of the current connection. */

@@ -259,7 +259,8 @@ public final class SourceSession implements SessionListener<SubscribingConnectio
     public void disconnected(RemoteException reason) {
         disconnects++;
         backlog.disconnected(intake.arrivals());
-        takeovers.disconnected(reason, subscriber.disconnected(reason), loop.nanoTime());
+        subscriber.disconnected(reason);
+        takeovers.disconnected(reason, false, loop.nanoTime());
         grants.suspend();
         String conflict = takeovers.conflict(loop.nanoTime());
         checks.clientIdConflict(conflict);

@@ -92,8 +92,8 @@ final class Subscriber {
         requests.clear();
     }
 
-    /** Stores the grants so far. Returns whether a SUBSCRIBE may have caused the disconnect. */
-    boolean disconnected(RemoteException reason) {
+    /** Stores the grants so far, and records which SUBSCRIBE may have caused the disconnect. */
+    void disconnected(RemoteException reason) {
         grants.add(requests.granted());
         if (reason.mayHaveStartedSession()) {
             grants.clear();
@@ -101,7 +101,7 @@ final class Subscriber {
         // The SUBACK for a filter that is delivering may only have been stuck behind the backlog.
         boolean delivering = intake.arrivals() > arrivalsAtDisconnect;
         arrivalsAtDisconnect = intake.arrivals();
-        return requests.disconnected(reason, delivering ? grants.filters() : List.of());
+        requests.disconnected(reason, delivering ? grants.filters() : List.of());
     }
 
     /** Repeating a subscription replays retained messages without interrupting it. */
