@@ -13,6 +13,9 @@ spring:
     # In a cluster, the ConfigMap named like the application is read as well.
     import: "optional:kubernetes:"
   cloud:
+    refresh:
+      # Our own binder follows each refresh; the rebinder would reset the bean in place.
+      never-refreshable: dev.mqttdq.config.reload.MqttDqProperties
     kubernetes:
       # Asks for this one by its name, so that the right to read others is not needed.
       config:
@@ -20,7 +23,7 @@ spring:
         include-profile-specific-sources: false
       secrets:
         enabled: false
-      # It is watched by us.
+      # ConfigMapWatch is the only watcher.
       reload:
         enabled: false
       discovery:
@@ -61,8 +64,11 @@ management:
   endpoints:
     web:
       exposure:
-        include: health, prometheus, info, refresh, bridges, drain, integrationgraph, sbom
+        include: health, prometheus, info, refresh, configprops, bridges, drain, integrationgraph, sbom
   endpoint:
+    configprops:
+      # A sanitizing function masks all values except the non-secret ones of mqtt-dq.
+      show-values: when-authorized
     health:
       # Anybody may ask whether the service lives; the state of each bridge is for those who can log in.
       show-details: when-authorized

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.bind.Name;
 
@@ -29,7 +28,6 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param implied the keys that are not set and whose value depends on {@code defaults}
  * @param notices what is to be said about it, in its order
  */
-@ConfigurationProperties("mqtt-dq")
 public record Configuration(
         Path dataDir,
         String nodeName,

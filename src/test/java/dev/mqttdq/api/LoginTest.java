@@ -73,6 +73,7 @@ class LoginTest {
                 "/actuator/refresh",
                 "/actuator/bridges",
                 "/actuator/integrationgraph",
+                "/actuator/configprops",
                 "/actuator/env",
                 PluginApi.BASE + "/stats"
             })
@@ -197,7 +198,7 @@ class LoginTest {
     void exposesNoOtherActuatorEndpoint() throws Exception {
         Http management = new Http(managementPort);
 
-        for (String id : new String[] {"env", "heapdump", "configprops", "beans", "loggers", "metrics", "shutdown"}) {
+        for (String id : new String[] {"env", "heapdump", "beans", "loggers", "metrics", "shutdown"}) {
             assertThat(management.get("/actuator/" + id).statusCode()).isEqualTo(404);
         }
     }

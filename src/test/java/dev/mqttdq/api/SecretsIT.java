@@ -34,8 +34,8 @@ class SecretsIT {
             for (String path : List.of("/queues", "/queue/declared", "/queues/config")) {
                 assertHarmless(service.http().get(PluginApi.ROOT + path));
             }
-            for (String path :
-                    List.of("health", "info", "prometheus", "bridges", "bridges/to-cloud", "integrationgraph")) {
+            for (String path : List.of(
+                    "health", "info", "prometheus", "bridges", "bridges/to-cloud", "integrationgraph", "configprops")) {
                 assertHarmless(service.management().get("/actuator/" + path));
             }
             assertHarmless(service.management().send("POST", "/actuator/refresh", ""));

@@ -133,7 +133,7 @@ class ConfigMapIT {
         try (Pod pod = new Pod("broken-config-map", output)) {
             pod.api.start().put("mqtt-dq: [");
             pod.start();
-            until(() -> pod.log().contains("ConfigMaps cannot be watched"));
+            until(() -> pod.log().contains("Cannot watch ConfigMap"));
             pod.put("north");
             until(() -> pod.filterTopic().equals("north/#"));
             pod.service().status().awaitOk("to-cloud");
@@ -157,7 +157,7 @@ class ConfigMapIT {
             pod.start();
             assertThat(pod.service().json("/status").get("bridge_count").asInt())
                     .isZero();
-            until(() -> pod.log().contains("ConfigMaps cannot be watched"));
+            until(() -> pod.log().contains("Cannot watch ConfigMap"));
 
             pod.api.start();
             pod.put("north");

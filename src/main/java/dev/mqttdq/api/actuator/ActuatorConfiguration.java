@@ -10,6 +10,7 @@ import dev.mqttdq.bridge.BufferSnapshot.Status;
 import dev.mqttdq.cluster.LocalNode;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.MessageQueueSettings;
+import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueStats;
 import dev.mqttdq.queues.QueueView;
@@ -23,6 +24,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.actuate.info.InfoContributor;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -40,6 +43,15 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 public class ActuatorConfiguration {
 
     private static final int WARN_PERCENT = 50;
+
+    /** Masks every value but those of the active configuration, whose secrets are masked already. That includes the raw inputs. */
+    @Bean
+    SanitizingFunction onlyTheActiveConfiguration(ObjectProvider<MqttDqProperties> properties) {
+        return data -> {
+            MqttDqProperties active = properties.getIfAvailable();
+            return active != null && active.shows(data.getKey(), data.getValue()) ? data : data.withSanitizedValue();
+        };
+    }
 
     @Bean
     public static HealthIndicator bridgesHealthIndicator(LocalNode node) {

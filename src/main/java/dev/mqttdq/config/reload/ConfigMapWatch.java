@@ -3,6 +3,7 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.source.ConfigMapVersions;
+import dev.mqttdq.config.source.ConfigMaps;
 import dev.mqttdq.loop.EventLoop;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -16,21 +17,25 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
-import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
- * Applies ConfigMap changes from the Kubernetes API and reports the results as Events, on the thread {@code configmap-watch}.
- * A watch event only triggers a consistent read, because a resumed watch replays old versions. Polling covers a broken watch.
+ * Watches one ConfigMap through the Kubernetes API, on the thread {@code configmap-watch}. A change has Spring Cloud Kubernetes reread
+ * its property sources, updates the snapshot, and ends in one {@link RefreshEvent}. A watch event only triggers a consistent read,
+ * because a resumed watch replays old versions. Polling covers a broken watch.
+ *
+ * <p>Spring Cloud's own watcher is disabled: it aborts the start if the API refuses it, and needs the right to read every ConfigMap of
+ * the namespace.
  */
 final class ConfigMapWatch implements SmartLifecycle {
 
@@ -42,10 +47,11 @@ final class ConfigMapWatch implements SmartLifecycle {
 
     private final KubernetesClient client;
     private final String name;
-    private final ConfigMapVersions versions;
+    private final @Nullable ConfigMapVersions versions;
+    private final @Nullable ContextRefresher refresher;
+    private final ConfigurableEnvironment environment;
     private final ConfigurationService configurations;
     private final KubernetesEvents events;
-    private final ApplicationEventPublisher spring;
     private final EventLoop loop = new EventLoop("configmap-watch", System::nanoTime);
     private final BlockingQueue<ConfigMap> notified = new ArrayBlockingQueue<>(MAX_PENDING);
 
@@ -54,22 +60,28 @@ final class ConfigMapWatch implements SmartLifecycle {
     private boolean found;
     private @Nullable String loggedFailure;
     private String reportedResult = "";
-    private String reportedVersion;
+    /** The version at the last refresh of the property sources; null also if it did not exist. */
+    private @Nullable ConfigMap refreshed;
 
+    /**
+     * @param versions null unless the configuration file is mounted from this ConfigMap
+     * @param refresher null unless Spring Cloud Kubernetes reads this ConfigMap
+     */
     ConfigMapWatch(
             KubernetesClient client,
             String name,
-            ConfigMapVersions versions,
+            @Nullable ConfigMapVersions versions,
+            @Nullable ContextRefresher refresher,
+            ConfigurableEnvironment environment,
             ConfigurationService configurations,
-            KubernetesEvents events,
-            ApplicationEventPublisher spring) {
+            KubernetesEvents events) {
         this.client = client.newClient(NO_RETRIES).adapt(KubernetesClient.class);
         this.name = name;
         this.versions = versions;
+        this.refresher = refresher;
+        this.environment = environment;
         this.configurations = configurations;
         this.events = events;
-        this.spring = spring;
-        reportedVersion = configurations.lastRead();
     }
 
     @Override
@@ -91,18 +103,9 @@ final class ConfigMapWatch implements SmartLifecycle {
         notified.drainTo(earlier);
         try {
             ConfigMap current = client.configMaps().withName(name).get();
-            found |= current != null;
-            if (!found) {
-                throw new KubernetesClientException("it does not exist");
-            }
-            boolean changed = versions.fetched(current == null ? Map.of() : current.getData());
-            earlier.forEach(version -> versions.superseded(version.getData()));
-            if (changed) {
-                configurations.reload().join();
-            }
-            reportResult();
-            if (current != null) {
-                events.send(client, current.getMetadata());
+            String failure = refreshPropertySources(current);
+            if (versions != null) {
+                applySnapshot(versions, current, earlier);
             }
             if (watch == null && running) {
                 // Without the version of a list, the API server needs an etcd feature that older clusters lack.
@@ -110,12 +113,47 @@ final class ConfigMapWatch implements SmartLifecycle {
                 String version = selected.list().getMetadata().getResourceVersion();
                 watch = selected.withResourceVersion(version).watch(new Notifications());
             }
-            logFailure("");
+            logFailure(failure);
         } catch (KubernetesClientException e) {
-            versions.apiUnreachable();
             closeWatch();
             logFailure(NestedExceptionUtils.getMostSpecificCause(e).toString());
-            reportResult();
+            if (versions != null) {
+                versions.apiUnreachable();
+                reportResult();
+            }
+        }
+    }
+
+    /** Returns the failure, or an empty text. After a failure, the next poll retries. */
+    private String refreshPropertySources(@Nullable ConfigMap current) {
+        if (refresher == null || (Objects.equals(current, refreshed) && ConfigMaps.areRead(environment))) {
+            return "";
+        }
+        try {
+            refresher.refresh();
+        } catch (RuntimeException e) {
+            return NestedExceptionUtils.getMostSpecificCause(e).toString();
+        }
+        if (!ConfigMaps.areRead(environment)) {
+            return "Spring Cloud Kubernetes cannot read it";
+        }
+        refreshed = current;
+        return "";
+    }
+
+    private void applySnapshot(ConfigMapVersions known, @Nullable ConfigMap current, List<ConfigMap> earlier) {
+        found |= current != null;
+        if (!found) {
+            throw new KubernetesClientException("it does not exist");
+        }
+        boolean changed = known.fetched(current == null ? Map.of() : current.getData());
+        earlier.forEach(version -> known.superseded(version.getData()));
+        if (changed) {
+            configurations.reload().join();
+        }
+        reportResult();
+        if (current != null) {
+            events.send(client, current.getMetadata());
         }
     }
 
@@ -135,12 +173,6 @@ final class ConfigMapWatch implements SmartLifecycle {
                 events.normal("ConfigurationApplied", result);
             }
         }
-        String version = configurations.lastRead();
-        if (!state.isRejected() && !version.equals(reportedVersion)) {
-            reportedVersion = version;
-            // Spring Cloud then applies the log levels.
-            spring.publishEvent(new EnvironmentChangeEvent(this, Set.of()));
-        }
     }
 
     private void logFailure(String failure) {
@@ -150,9 +182,10 @@ final class ConfigMapWatch implements SmartLifecycle {
                 log.info("Watching ConfigMap {} through the Kubernetes API", name);
             } else {
                 log.warn(
-                        "Cannot watch ConfigMap {} ({}); using the mounted copy and retrying every {} s",
+                        "Cannot watch ConfigMap {} ({}); {}retrying every {} s",
                         name,
                         failure,
+                        versions == null ? "" : "using the mounted copy and ",
                         POLL_INTERVAL.toSeconds());
             }
         }

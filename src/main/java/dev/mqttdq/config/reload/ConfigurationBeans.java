@@ -1,21 +1,26 @@
 package dev.mqttdq.config.reload;
 
 import dev.mqttdq.config.source.ConfigMapVersions;
-import dev.mqttdq.config.source.KubernetesWatch;
 import dev.mqttdq.config.source.SecretFiles;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Clock;
 import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnCloudPlatform;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.cloud.CloudPlatform;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.cloud.context.refresh.ContextRefresher;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.ConfigurableEnvironment;
 
-/** Makes this package's objects from the running service's environment. */
+/** Creates this package's beans from the running service's environment. */
 @Configuration(proxyBeanMethods = false)
 public class ConfigurationBeans {
 
@@ -33,34 +38,80 @@ public class ConfigurationBeans {
     }
 
     @Bean
+    MqttDqProperties mqttDqProperties(ConfigurationService configurations) {
+        return new MqttDqProperties(configurations);
+    }
+
+    /** Keeps Spring's binder away from {@link MqttDqProperties}. */
+    @Bean
+    static ConfigurationPropertiesBindHandlerAdvisor skipMqttDqProperties() {
+        return parent -> new AbstractBindHandler(parent) {
+            @Override
+            public <T> @Nullable Bindable<T> onStart(
+                    ConfigurationPropertyName name, Bindable<T> target, BindContext context) {
+                return target.getType().resolve() == MqttDqProperties.class
+                        ? null
+                        : super.onStart(name, target, context);
+            }
+        };
+    }
+
+    @Bean
     @ConditionalOnCloudPlatform(CloudPlatform.KUBERNETES)
     KubernetesEvents kubernetesEvents(ConfigurationService configurations) {
         return new KubernetesEvents(configurations.current().nodeName(), Clock.systemUTC());
     }
 
+    /** Watches the ConfigMap that is mounted. With the chart, Spring Cloud Kubernetes reads the same one. */
     @Bean
     @ConditionalOnCloudPlatform(CloudPlatform.KUBERNETES)
     @ConditionalOnProperty({ConfigMapVersions.NAME, "mqtt-dq.config-file"})
-    ConfigMapWatch configMapWatch(
+    ConfigMapWatch mountedConfigMapWatch(
             KubernetesClient client,
             ConfigurationLoader loader,
             ConfigurationService configurations,
             KubernetesEvents events,
-            ConfigurableApplicationContext context) {
-        String name = context.getEnvironment().getRequiredProperty(ConfigMapVersions.NAME);
-        return new ConfigMapWatch(client, name, loader.versions().orElseThrow(), configurations, events, context);
+            ObjectProvider<ContextRefresher> refresher,
+            ConfigurableEnvironment environment) {
+        String name = environment.getRequiredProperty(ConfigMapVersions.NAME);
+        return new ConfigMapWatch(
+                client,
+                name,
+                loader.versions().orElseThrow(),
+                name.equals(springConfigMap(environment)) ? refresher.getObject() : null,
+                environment,
+                configurations,
+                events);
     }
 
+    /** Watches the ConfigMap of Spring Cloud Kubernetes, unless it is the mounted one. */
     @Bean
     @ConditionalOnCloudPlatform(CloudPlatform.KUBERNETES)
-    @ConditionalOnProperty(
-            prefix = "spring.cloud.kubernetes",
-            name = {"enabled", "config.enabled"},
-            matchIfMissing = true)
-    KubernetesWatch kubernetesWatch(
-            KubernetesClient client, ConfigurableEnvironment environment, ContextRefresher refresher) {
-        String application = environment.getRequiredProperty("spring.application.name");
-        String configMap = environment.getProperty("spring.cloud.kubernetes.config.name", application);
-        return new KubernetesWatch(client, configMap, environment, refresher);
+    @Nullable
+    ConfigMapWatch springConfigMapWatch(
+            ObjectProvider<KubernetesClient> client,
+            ConfigurationLoader loader,
+            ConfigurationService configurations,
+            KubernetesEvents events,
+            ObjectProvider<ContextRefresher> refresher,
+            ConfigurableEnvironment environment) {
+        String name = springConfigMap(environment);
+        if (name == null
+                || (loader.versions().isPresent() && name.equals(environment.getProperty(ConfigMapVersions.NAME)))) {
+            return null;
+        }
+        return new ConfigMapWatch(
+                client.getObject(), name, null, refresher.getObject(), environment, configurations, events);
+    }
+
+    /** Null if Spring Cloud Kubernetes reads no ConfigMap. */
+    private static @Nullable String springConfigMap(ConfigurableEnvironment environment) {
+        String prefix = "spring.cloud.kubernetes.";
+        boolean isEnabled = environment.getProperty(prefix + "enabled", Boolean.class, true)
+                && environment.getProperty(prefix + "config.enabled", Boolean.class, true);
+        return isEnabled
+                ? environment.getProperty(
+                        prefix + "config.name", environment.getRequiredProperty("spring.application.name"))
+                : null;
     }
 }

@@ -4,17 +4,17 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Problem;
 import java.util.List;
 
-/** Puts a new configuration into effect. */
+/** Applies a new configuration. */
 @FunctionalInterface
 public interface ConfigurationListener {
 
     /**
-     * A new configuration is in force. Called on the one thread of {@link ConfigurationService}, never twice at a time; the
-     * reload that caused it ends when the call returns. Not called where nothing differs.
+     * Called on the thread of {@link ConfigurationService} once a new configuration is active. The reload completes after the call
+     * returns. Not called if nothing changed.
      */
     void configurationChanged(Configuration before, Configuration after, ConfigurationDiff diff);
 
-    /** What of the change could not be done yet, and is tried again; asked after {@link #configurationChanged}. */
+    /** The parts of the change that failed and are being retried. Called after {@link #configurationChanged}. */
     default List<Problem> notInEffect(ConfigurationDiff diff) {
         return List.of();
     }

@@ -29,11 +29,11 @@ import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.StandardEnvironment;
 
 /**
- * Makes a whole {@link Configuration} out of the Spring environment and the configuration file, or refuses both with
- * every problem there is. The environment wins over the file, leaf by leaf. Nothing but <code>${EMQXDQ_NAME}</code> is
- * ever substituted in bridges, remotes and the local broker.
+ * Binds a complete {@link Configuration} from the Spring environment and the configuration file, or rejects it with all its
+ * problems. The environment overrides the file, key by key. Only <code>${EMQXDQ_NAME}</code> is substituted in bridges, remotes
+ * and the local broker.
  *
- * <p>Safe for use by several threads; holds no configuration itself.
+ * <p>Thread-safe; holds no configuration itself.
  */
 public final class ConfigurationLoader {
 
@@ -48,9 +48,9 @@ public final class ConfigurationLoader {
     private volatile boolean keepSharedSessions;
 
     /**
-     * Reads where the file and the data directory are, and the name of this instance, once and for all.
+     * Reads the file's path, the data directory and the node name, which never change afterwards.
      *
-     * @param variables the variables of the operating system, by name
+     * @param variables the environment variables, by name
      */
     public ConfigurationLoader(ConfigurableEnvironment environment, Function<String, @Nullable String> variables) {
         this(environment, variables, false);
@@ -77,7 +77,7 @@ public final class ConfigurationLoader {
     }
 
     /**
-     * The configuration that a file makes all by itself.
+     * Loads a file without the Spring environment.
      *
      * @throws InvalidConfigurationException with all problems
      */
@@ -105,9 +105,9 @@ public final class ConfigurationLoader {
     }
 
     /**
-     * The configuration as its sources have it now.
+     * Loads the current content of all sources.
      *
-     * @throws InvalidConfigurationException with all problems; nothing of it takes effect
+     * @throws InvalidConfigurationException with all problems
      */
     public Configuration load() {
         return versions.map(known -> load(known.newest())).orElseGet(() -> load(tree()));
@@ -167,7 +167,7 @@ public final class ConfigurationLoader {
     }
 
     /**
-     * The tree of the file as it is now; empty where there is none to be.
+     * The file's current content; empty if no file is configured.
      *
      * @throws InvalidConfigurationException if it cannot be read
      */
@@ -181,7 +181,7 @@ public final class ConfigurationLoader {
         return snapshot.tree(configFile.orElseThrow().name());
     }
 
-    /** What a value of the file stands for; null where it names a variable that is not set. */
+    /** Resolves a variable reference; null if the variable is not set. */
     @Nullable
     String resolve(String value) {
         Optional<String> name = VariableReference.nameIn(value);
@@ -204,7 +204,7 @@ public final class ConfigurationLoader {
         try {
             return InetAddress.getLocalHost().getHostName();
         } catch (UnknownHostException e) {
-            // A machine that does not know its own name is alone enough for any name.
+            // A machine that cannot resolve its own name has no peers, so any name will do.
             return "localhost";
         }
     }

@@ -31,52 +31,61 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
-import org.springframework.context.event.EventListener;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.ApplicationEventPublisherAware;
+import org.springframework.context.ApplicationListener;
+import org.springframework.core.Ordered;
 
 /**
- * Holds the configuration in force and takes new ones from their sources while the service runs. A candidate that is not
- * valid as a whole changes nothing: the last good configuration stays, and the problems are remembered until a good
- * candidate comes.
+ * Holds the active configuration and reloads it on each {@link RefreshEvent}. An invalid candidate changes nothing: the last good
+ * configuration stays active, and the problems are reported until a valid one arrives.
  *
- * <p>Everything that changes the configuration happens on one thread, one after the other; reading is safe for all threads
- * and never waits.
+ * <p>All changes run on the service's single thread. Reading is thread-safe and never blocks.
  */
-public final class ConfigurationService implements ActiveConfiguration, AutoCloseable {
+public final class ConfigurationService
+        implements ActiveConfiguration,
+                ApplicationListener<EnvironmentChangeEvent>,
+                ApplicationEventPublisherAware,
+                Ordered,
+                AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ConfigurationService.class);
     private static final Duration DEBOUNCE = Duration.ofMillis(200);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final ConfigurationLoader loader;
     private final ScheduledExecutorService thread;
     private final InstantSource clock;
     private final List<ConfigurationListener> listeners = new CopyOnWriteArrayList<>();
-    private final AtomicBoolean reloadIsDue = new AtomicBoolean();
+    private final AtomicBoolean reloadScheduled = new AtomicBoolean();
     private final CompletableFuture<Void> complete = new CompletableFuture<>();
+    /** Replaced by the application context, if there is one. */
+    private volatile ApplicationEventPublisher events = event -> onApplicationEvent((RefreshEvent) event);
+
     private volatile ConfigurationState state;
     private volatile String lastRead = "";
     private volatile boolean holdClusterMode;
     /** Whether cluster mode is active only because of {@link #holdClusterMode}. */
     private volatile boolean clusterModeHeld;
 
-    /** Of the thread: what the file held at the last look. */
-    private String seen = "";
+    /** The file's fingerprint at the last poll. Only on this service's thread. */
+    private String lastPolled = "";
 
-    /** Of the thread. Holds the file's secrets and the names of its variables, but not their values. */
-    private Map<String, Object> fileInForce = Map.of();
+    /** Only on this service's thread. Holds the file's secrets and the names of its variables, but not their values. */
+    private Map<String, Object> activeFile = Map.of();
 
     /**
      * Loads the first configuration.
      *
-     * @param thread one thread of its own, closed together with this
+     * @param thread a single-threaded executor, which this service owns and closes
      * @throws InvalidConfigurationException with all problems, if there is no valid one to start with
      */
     public ConfigurationService(ConfigurationLoader loader, ScheduledExecutorService thread, InstantSource clock) {
         this.loader = loader;
         this.thread = thread;
         this.clock = clock;
-        boolean whole = loader.isComplete();
+        boolean allSourcesRead = loader.isComplete();
         Instant now = clock.instant();
         Reload first = new Reload(now, Reload.Outcome.APPLIED, List.of());
         Configuration loaded;
@@ -89,15 +98,18 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
                     "Configuration rejected; starting with the last good one. Fix the ConfigMap:\n{}",
                     Problem.lines(e.problems()));
         }
-        seen = lastRead;
+        lastPolled = lastRead;
         String source = loader.configFile().map(file -> file.path().toString()).orElse("environment");
         state = new ConfigurationState(loaded, 1, source, now, first);
         loaded.notices().forEach(Notice::log);
         loaded.notes().forEach(note -> log.info("Note: {}", note));
-        note(whole);
+        markComplete(allSourcesRead);
         if (loader.configFile().isPresent()) {
             Future<?> unused = thread.scheduleWithFixedDelay(
-                    () -> guarded(this::look), LOOK_EVERY.toMillis(), LOOK_EVERY.toMillis(), TimeUnit.MILLISECONDS);
+                    () -> guarded(this::pollFile),
+                    POLL_INTERVAL.toMillis(),
+                    POLL_INTERVAL.toMillis(),
+                    TimeUnit.MILLISECONDS);
         }
     }
 
@@ -120,8 +132,8 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
         CompletableFuture<?> unused = complete.thenRun(task);
     }
 
-    private void note(boolean whole) {
-        if (whole) {
+    private void markComplete(boolean allSourcesRead) {
+        if (allSourcesRead) {
             complete.complete(null);
         }
     }
@@ -131,21 +143,38 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
         listeners.add(listener);
     }
 
-    /** Takes the configuration from its sources; the result is there when the listeners have followed it. */
+    @Override
+    public void setApplicationEventPublisher(ApplicationEventPublisher publisher) {
+        events = publisher;
+    }
+
+    /** Spring Cloud's own event arrives on any thread, after {@code /actuator/refresh} or a ConfigMap has changed the environment. */
+    @Override
+    public void onApplicationEvent(EnvironmentChangeEvent event) {
+        if (event instanceof RefreshEvent refresh) {
+            refresh.complete(loadAndApply());
+        } else {
+            requestReload();
+        }
+    }
+
+    /** First, so that Spring Cloud finds the log levels of a new ConfigMap snapshot in the environment. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    /** Reloads the configuration. Completes when the listeners have applied it. */
     public CompletableFuture<Reload> reload() {
         return call(this::reloadNow);
     }
 
-    /**
-     * Asks for a reload soon; several requests in a short time make one. The actuator's refresh and Spring Cloud's watches of
-     * ConfigMaps end in this event.
-     */
-    @EventListener(EnvironmentChangeEvent.class)
+    /** Schedules a reload. Requests in quick succession are coalesced. */
     public void requestReload() {
-        if (!thread.isShutdown() && reloadIsDue.compareAndSet(false, true)) {
+        if (!thread.isShutdown() && reloadScheduled.compareAndSet(false, true)) {
             Future<?> unused = thread.schedule(
                     () -> {
-                        reloadIsDue.set(false);
+                        reloadScheduled.set(false);
                         guarded(this::reloadNow);
                     },
                     DEBOUNCE.toMillis(),
@@ -153,7 +182,7 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
         }
     }
 
-    /** Waits for what is under way, then takes no further changes. */
+    /** Waits for a running reload, and accepts no further changes. */
     @Override
     public void close() {
         thread.shutdown();
@@ -166,7 +195,7 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
         }
     }
 
-    /** Runs something that reads and changes the configuration, with nothing else in between. */
+    /** Runs a read-modify-write of the configuration with no reload in between. */
     <T> CompletableFuture<T> call(Supplier<T> change) {
         return CompletableFuture.supplyAsync(change, thread);
     }
@@ -191,9 +220,9 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
     }
 
     private Configuration validated(Map<String, Object> tree, Supplier<Configuration> load) {
-        checkNext(tree);
+        rejectIfTruncated(tree);
         Configuration read = load.get();
-        fileInForce = SettingsTree.of(Settings.OF_FILE, tree, new Findings());
+        activeFile = SettingsTree.of(Settings.OF_FILE, tree, new Findings());
         return read;
     }
 
@@ -233,9 +262,15 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
 
     /** Only on this service's thread. */
     Reload reloadNow() {
+        RefreshEvent event = new RefreshEvent(this);
+        events.publishEvent(event);
+        return event.result();
+    }
+
+    private Reload loadAndApply() {
         Instant now = clock.instant();
         try {
-            boolean whole = loader.isComplete();
+            boolean allSourcesRead = loader.isComplete();
             loader.keepSharedSessions(holdClusterMode && current().cluster().enabled());
             Configuration loaded = withRunningEngine(withHeldClusterMode(read()));
             Reload reload;
@@ -243,22 +278,22 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
                     && loaded.notices().equals(current().notices())) {
                 // Writing out a default value changes no setting, but it removes a note.
                 state = loaded.equals(current()) ? state : state.with(loaded);
-                reload = ended(now, Reload.Outcome.UNCHANGED, List.of());
+                reload = recorded(now, Reload.Outcome.UNCHANGED, List.of());
             } else {
                 reload = apply(loaded, now);
             }
-            note(whole);
+            markComplete(allSourcesRead);
             return reload;
         } catch (InvalidConfigurationException e) {
             log.error(
                     "Configuration rejected; generation {} stays active. Fix these problems:\n{}",
                     state.generation(),
                     Problem.lines(e.problems()));
-            return ended(now, Reload.Outcome.REJECTED, e.problems());
+            return recorded(now, Reload.Outcome.REJECTED, e.problems());
         }
     }
 
-    private Reload ended(Instant now, Reload.Outcome outcome, List<Problem> problems) {
+    private Reload recorded(Instant now, Reload.Outcome outcome, List<Problem> problems) {
         state = state.with(new Reload(now, outcome, problems));
         return state.lastReload();
     }
@@ -287,25 +322,24 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
                 failures.add(new Problem("configuration", null, "could not be applied: " + e));
             }
         }
-        return failures.isEmpty() ? state.lastReload() : ended(now, Reload.Outcome.FAILED, List.copyOf(failures));
+        return failures.isEmpty() ? state.lastReload() : recorded(now, Reload.Outcome.FAILED, List.copyOf(failures));
     }
 
     /**
-     * Notices that the file has other content than what was last read, by the content alone: a swapped symbolic link, a replaced
-     * file and one written in place look the same. Two equal looks in a row are required, so that a file in the middle of being
-     * written is left alone. Only on this service's thread.
+     * Reloads if the content of the file has changed, which covers swapped links, replaced files and in-place writes. Two consecutive
+     * polls must agree, so that a partly written file is skipped. Only on this service's thread.
      */
-    void look() {
+    void pollFile() {
         loader.versions().ifPresent(ConfigMapVersions::pollMount);
         String now = fingerprint();
-        boolean settled = now.equals(seen);
-        seen = now;
-        if (settled && !now.equals(lastRead)) {
+        boolean isStable = now.equals(lastPolled);
+        lastPolled = now;
+        if (isStable && !now.equals(lastRead)) {
             reloadNow();
         }
     }
 
-    /** A scheduled task that throws would be the last of its kind, whatever it throws. */
+    /** Catches everything, because a periodic task that throws never runs again. */
     private void guarded(Runnable reload) {
         try {
             reload.run();
@@ -314,28 +348,28 @@ public final class ConfigurationService implements ActiveConfiguration, AutoClos
             // Only its name: the message may quote the file.
             String name = e.getClass().getName();
             Problem problem = new Problem("configuration", null, "could not be reloaded: " + name);
-            ended(clock.instant(), Reload.Outcome.REJECTED, List.of(problem));
+            recorded(clock.instant(), Reload.Outcome.REJECTED, List.of(problem));
         }
     }
 
-    /** What the file held when it was last read, good or not, as {@link ConfigFile#fingerprint}. */
+    /** The {@linkplain ConfigFile#fingerprint fingerprint} of the file when it was last read, valid or not. */
     String lastRead() {
         return lastRead;
     }
 
-    /** What stood in the file when what is in force was read from it. Only on this service's thread. */
-    Map<String, Object> fileInForce() {
-        return fileInForce;
+    /** The file's content from which the active configuration was loaded. Only on this service's thread. */
+    Map<String, Object> activeFile() {
+        return activeFile;
     }
 
     /**
-     * To be called before another tree takes the place of the file's. Only on this service's thread.
+     * Call before a new tree replaces the file's. Only on this service's thread.
      *
-     * @throws InvalidConfigurationException if it holds nothing at all while the file in force holds something: a file that was
-     *     cut off, by a full disk or a copy that stalled, must not end bridges
+     * @throws InvalidConfigurationException if it is empty and the active file is not: a file truncated by a full disk or a stalled
+     *     copy must not stop bridges
      */
-    void checkNext(Map<String, Object> next) {
-        if (next.isEmpty() && !fileInForce.isEmpty()) {
+    void rejectIfTruncated(Map<String, Object> next) {
+        if (next.isEmpty() && !activeFile.isEmpty()) {
             throw new InvalidConfigurationException(List.of(new Problem(
                     "bridges", null, "is missing and the file is empty; write 'bridges {}' to remove all bridges")));
         }

@@ -33,20 +33,19 @@ import org.slf4j.event.Level;
 import org.springframework.stereotype.Component;
 
 /**
- * Replaces the configuration file by a text that came from outside, and puts it into force; all of it or nothing. The
- * bridges and remotes become those of the text; {@code local} and {@code queues} stay where the text has none. A text is written as it
- * stands, remarks included, unless something shown earlier has to be completed: a secret that is {@value Secret#MASK} keeps
- * its present value, and a value that came from a variable and is unchanged keeps the variable. Where the file no longer
- * tells, because somebody spoiled it, it counts what it told when it was last in force.
+ * Replaces the configuration file with a submitted text and applies it, all or nothing. The text replaces the bridges and remotes;
+ * other top-level keys that it omits are kept. It is written verbatim, with its comments, unless values must be restored: a secret
+ * that is {@value Secret#MASK} keeps its value, and an unchanged value from a variable keeps the variable. If the file is
+ * damaged, these values come from its last active content.
  *
- * <p>Safe for use by several threads; callers wait for their turn.
+ * <p>Thread-safe; callers are serialized.
  */
 @Component
 public final class ConfigurationWriter {
 
     private static final Logger log = LoggerFactory.getLogger(ConfigurationWriter.class);
 
-    /** What is shown together with a configuration but does not belong to it. */
+    /** Keys that the API returns with a configuration, but that are not settings. */
     private static final List<String> SHOWN_ONLY = List.of("generation", "source", "read_only");
 
     private final ConfigurationLoader loader;
@@ -60,15 +59,15 @@ public final class ConfigurationWriter {
     }
 
     /**
-     * What a new configuration changes, or would change.
+     * The effect of a new configuration.
      *
-     * @param generation the one in force when this was found out: after a write, the new one
-     * @param renamed bridges that take the messages of a removed one along: by the new name, the former
-     * @param notices what is to be said about the new configuration
+     * @param generation the active generation: after a write, the new one
+     * @param renamed the former name of each bridge that takes over a backlog, by its new name
+     * @param notices warnings and errors about the new configuration
      */
     public record Change(long generation, ConfigurationDiff diff, Map<String, String> renamed, List<Notice> notices) {}
 
-    /** Somebody else changed the configuration or its file since it was read; nothing was done. */
+    /** The configuration or its file changed since the caller read it. Nothing was written. */
     public static final class ConflictException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
@@ -79,7 +78,7 @@ public final class ConfigurationWriter {
         }
     }
 
-    /** The configuration cannot be written here; the message says where to change it. Nothing was done. */
+    /** The configuration is read-only; the message says where to change it. Nothing was written. */
     public static final class NotWritableException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
@@ -89,7 +88,7 @@ public final class ConfigurationWriter {
         }
     }
 
-    /** Why nothing can be written, and where to change the configuration instead; empty where it can. */
+    /** Why the configuration is read-only, and where to change it instead. Empty if it is writable. */
     public Optional<String> obstacle() {
         if (service.current().engine().isShared()) {
             return Optional.of(
@@ -101,51 +100,48 @@ public final class ConfigurationWriter {
     }
 
     /**
-     * What is in force and what the file held when it was last read, good or not, in one word: the generation alone begins
-     * anew with each process and takes no notice of an edit that was refused. To be asked before the state that goes with it.
+     * The entity tag: the generation and the fingerprint of the file as last read. The generation alone restarts with each process,
+     * and ignores a rejected edit. Read the tag before the state that it belongs to.
      */
     public String tag() {
         return tag(service.lastRead());
     }
 
     /**
-     * What a text would change.
+     * The effect that a text would have.
      *
      * @param text HOCON, JSON or YAML
-     * @param expected the {@link #tag} that the caller knows, or the generation alone, if it matters
+     * @param expected the caller's {@link #tag} or generation, for a conditional request
      * @throws InvalidConfigurationException with all problems
-     * @throws ConflictException if it is no longer so, or the file has changed and is not in force
+     * @throws ConflictException if that is outdated, or the file has a change that is not active
      */
     public Change preview(String text, Optional<String> expected) {
-        return inTurn(() -> {
+        return serialized(() -> {
             check(expected);
             return change(candidate(text));
         });
     }
 
     /**
-     * What a text would make the configuration, for somebody who wants to try it; secrets completed as always.
+     * The configuration that a text would produce, with its secrets restored, for connection tests.
      *
      * @throws InvalidConfigurationException with all problems
      */
     public Configuration candidateOf(String text) {
-        return inTurn(() -> load(candidate(text)));
+        return serialized(() -> load(candidate(text)));
     }
 
-    /** The last versions of the file by number, and when each was replaced; the latest last. */
+    /** When each saved version of the file was replaced, by version number, oldest first. */
     public Map<Integer, Instant> versions() {
         return file.map(VersionedFile::versions).orElse(Map.of());
     }
 
-    /** What stood in a version of the file; empty where there is none of this number. */
+    /** The content of a saved version; empty if it does not exist. */
     public Optional<String> version(int number) {
         return file.flatMap(one -> one.version(number));
     }
 
-    /**
-     * What is in force and would be another value with a text, by key: first now, then with it; false for what is not there.
-     * Secrets are masked.
-     */
+    /** The active and the new value of each key that a text would change. An absent value is false, and secrets are masked. */
     public Map<String, List<Object>> differences(String text) {
         Map<String, List<Object>> differences = new TreeMap<>();
         Configuration then = candidateOf(text);
@@ -172,19 +168,19 @@ public final class ConfigurationWriter {
     }
 
     /**
-     * Puts a text into force, as {@link #preview} has it. What could not be put into effect is among the notices.
+     * Writes and applies a text; see {@link #preview}. Changes that could not be applied are among the notices.
      *
-     * @throws NotWritableException if there is no file, or none that may be replaced
+     * @throws NotWritableException if there is no file, or it is read-only
      */
     public Change write(String text, Optional<String> expected) {
-        return inTurn(() -> {
+        return serialized(() -> {
             check(expected);
             obstacle().ifPresent(obstacle -> {
                 throw new NotWritableException(obstacle);
             });
             String candidate = candidate(text);
             Change change = change(candidate);
-            // Again, for whoever edits the file takes no turns with this.
+            // Checked again, because direct edits of the file are not serialized with this one.
             check(expected);
             try {
                 file.orElseThrow().replace(candidate);
@@ -223,27 +219,27 @@ public final class ConfigurationWriter {
 
     private String candidate(String text) {
         Map<String, Object> tree = new LinkedHashMap<>();
-        boolean asItStands = true;
+        boolean isVerbatim = true;
         try {
             tree.putAll(ConfigFileFormats.parse(name(), text));
         } catch (InvalidConfigurationException e) {
             // It may be of another format.
             tree.putAll(ConfigFileFormats.parse("", text));
-            asItStands = false;
+            isVerbatim = false;
         }
-        asItStands &= !tree.keySet().removeAll(SHOWN_ONLY);
-        service.checkNext(tree);
+        isVerbatim &= !tree.keySet().removeAll(SHOWN_ONLY);
+        service.rejectIfTruncated(tree);
         loader.load(tree);
         Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, tree, new Findings());
         Map<String, Object> wanted = SettingsTree.of(Settings.OF_FILE, tree, new Findings());
-        PresentValues values = new PresentValues(present(), service.fileInForce(), service.current());
+        PresentValues values = new PresentValues(present(), service.activeFile(), service.current());
         values.complete(wanted);
         values.checkPasswords(given, wanted, loader.load(wanted), loader::resolve);
-        if (asItStands && wanted.equals(given)) {
+        if (isVerbatim && wanted.equals(given)) {
             return text;
         }
         // JSON has no comments of its own, so it is applied to the file's text.
-        return edited(asItStands && !text.stripLeading().startsWith("{") ? text : fileText(), wanted)
+        return edited(isVerbatim && !text.stripLeading().startsWith("{") ? text : fileText(), wanted)
                 .orElseGet(() -> ConfigFileFormats.render(name(), SettingsTree.nested(Settings.OF_FILE, wanted)));
     }
 
@@ -280,18 +276,18 @@ public final class ConfigurationWriter {
         }
     }
 
-    /** What stands in the file now; what stood there before where that makes no sense as a whole. */
+    /** The file's current content, or its last active content if it cannot be parsed. */
     private Map<String, Object> present() {
         try {
             Map<String, Object> tree = loader.tree();
-            service.checkNext(tree);
+            service.rejectIfTruncated(tree);
             Findings findings = new Findings();
             Map<String, Object> present = SettingsTree.of(Settings.OF_FILE, tree, findings);
             findings.throwIfAny();
             return present;
         } catch (InvalidConfigurationException e) {
             log.warn("Replacing the configuration file, which cannot be parsed: {}", e.getMessage());
-            return service.fileInForce();
+            return service.activeFile();
         }
     }
 
@@ -312,7 +308,7 @@ public final class ConfigurationWriter {
         return new Change(service.state().generation(), diff, Collections.unmodifiableMap(renamed), next.notices());
     }
 
-    private <T> T inTurn(Supplier<T> task) {
+    private <T> T serialized(Supplier<T> task) {
         try {
             return service.call(task).join();
         } catch (CompletionException e) {

@@ -25,7 +25,7 @@ public final class ConfigMaps {
     }
 
     /** Whether the Kubernetes API has answered, if only that there is no ConfigMap; a change is noticed from then on. */
-    static boolean areRead(ConfigurableEnvironment environment) {
+    public static boolean areRead(ConfigurableEnvironment environment) {
         return in(environment).findAny().isPresent();
     }
 

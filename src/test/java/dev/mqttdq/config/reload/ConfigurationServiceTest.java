@@ -217,7 +217,7 @@ class ConfigurationServiceTest {
         List<Long> generations = service.call(() -> Stream.of("tw", "two", "two", "one", "two", "two", "one", "one")
                         .map(server -> {
                             file("remotes.r.server = " + server);
-                            service.look();
+                            service.pollFile();
                             return service.state().generation();
                         })
                         .toList())
