@@ -38,7 +38,7 @@ public final class MosquittoImport {
             }
             sections.addAll(new ConnectionConverter(connection, config.global(), name, host).convert());
         }
-        return sections.stream().map(HoconSection::toString).collect(Collectors.joining("\n"));
+        return sections.stream().map(HoconSection::toString).collect(Collectors.joining("\n", "defaults = v2\n\n", ""));
     }
 
     private static HoconSection local(MosquittoConfig config) {
