@@ -12,14 +12,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * What all bridges of this instance are made with.
+ * The dependencies that all bridges of this instance share.
  *
- * @param sessions where sessions at the local broker are noted
- * @param mayPurge whether it is certain that what is not enabled is not to be
+ * @param sessions the stored record of broker sessions
+ * @param mayPurge whether the configuration is complete, so that a disabled bridge is certain to be unwanted
  * @param nanoTime a monotonic clock
  * @param wallClock the time base of message ages, which ignores clock steps
  * @param systemClock for the times that the status shows
- * @param network serves all connections
  * @param blockingTasks runs the rare work that must not block a loop
  */
 record BridgeContext(

@@ -32,12 +32,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the bridges that the configuration names: only bridges whose settings differ are touched by a change, all others keep
- * their connections, threads and counters.
+ * Runs the configured bridges. A change rebuilds only those whose settings differ; the others keep their connections and counters.
  *
- * <p>Nothing is lost when a bridge is rebuilt: its session at the local broker stays, so the broker keeps what arrives
- * meanwhile, and its queue stays on disk. A bridge that is disabled is purged; one that is removed leaves its queue behind
- * as an orphan, and gets it back should it return.
+ * <p>A rebuild loses nothing: the broker session holds new messages meanwhile, and the backlog stays on disk. A disabled bridge is
+ * purged. A removed one leaves an orphaned queue, which it takes back if it is added again.
  */
 final class BridgeManager extends LifecycleManager<ManagedBridge> implements BridgeOperations {
 
@@ -58,7 +56,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                 times);
         this.context = context;
         drains = new OrphanDrains(context);
-        // Before anything starts, so that nobody finds the service without the bridges it is going to have.
+        // Registered before startup, so that the API never shows an incomplete list.
         addMissing(followed());
         configurations.addListener(this);
     }
@@ -265,7 +263,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         return found;
     }
 
-    /** While no bridge can take them up again. */
+    /** Runs on the manager's thread, so that no bridge can adopt them meanwhile. */
     private void forOrphans(List<OrphanQueue> orphans, Consumer<LogId> action) {
         change(() -> {
             if (!isAgreed()) {

@@ -10,9 +10,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The bridges of this instance, and what an operator may do to them while it runs. Nothing of it changes the configuration. Any
- * thread may call; each call returns when it has taken effect, and throws an {@link UnknownBridgeException} where there is no
- * enabled bridge, or no orphaned queue, of the name that it is given.
+ * The bridges of this instance, and the operator actions that do not change the configuration. Thread-safe. Each call returns when it has
+ * taken effect, and throws {@link UnknownBridgeException} if no enabled bridge or orphaned queue has the name.
  */
 public interface BridgeOperations {
 
@@ -26,28 +25,28 @@ public interface BridgeOperations {
     Optional<LogId> unit(String bridge);
 
     /**
-     * Stops a bridge from sending; its connections stay, and messages go on collecting on disk. Lasts until
-     * {@link #resume} or the end of the process, through rebuilds too. The Kafka engine stores it.
+     * Stops publishing. The connections stay open and messages are still stored. A pause survives rebuilds, and lasts until {@link
+     * #resume} or the end of the process. The Kafka engine stores it.
      */
     void pause(String bridge);
 
-    /** Lets a paused bridge send again, and one that {@link ScaleDown#drain} took out take messages again. */
+    /** Ends a pause, and subscribes again after {@link ScaleDown#drain}. */
     void resume(String bridge);
 
-    /** Looks out for a message that is about to be sent through a bridge; the one before is followed no more. */
+    /** Tracks a test message that is about to pass through a bridge, instead of any earlier one. */
     TestMessage follow(String bridge);
 
     /**
-     * The messages of a bridge.
+     * The stored messages of a bridge.
      *
-     * @throws StorageException where it does not run
+     * @throws StorageException if it is not running
      */
     QueueContents kept(String bridge);
 
     /** Queues on disk that belong to no configured bridge, by bridge and directory. */
     List<OrphanQueue> orphans();
 
-    /** How many messages wait in the orphaned queues of this name, dead letters among them. They are opened to be counted. */
+    /** Opens the orphaned queues of this name and counts their messages, including dead letters. */
     long orphanedMessages(String bridge);
 
     /** Deletes every orphaned queue of this name, with all messages in it; never the queue of a configured bridge. */

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A configured bridge, running or not. Its queue is opened when it is enabled, and purged when it is not. Its counters and
- * whether it is paused stay over rebuilds.
+ * A configured bridge, running or not. Its queue is opened if it is enabled, and purged otherwise. Its counters and pause flag survive
+ * rebuilds.
  */
 final class ManagedBridge extends Managed<Partitions, Bridge> {
 
@@ -42,8 +42,8 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
     private final UnitState state;
 
     /**
-     * @param configuration has a bridge of this name, as all that follow
-     * @param ending whether a bridge that had this directory has not ended yet
+     * @param configuration contains this bridge, as does every later one
+     * @param ending whether a previous user of a directory is still stopping
      * @param coupled whether a bridge depends on others in the same process
      */
     ManagedBridge(
@@ -74,7 +74,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         return context.engine().bridgeLogs().root(settings());
     }
 
-    /** Takes settings for the next start, or to be purged; a queue that is to be purged is purged where it lies. */
+    /** Sets the configuration for the next start. A pending purge keeps the old directory. */
     void replace(Configuration next) {
         configuration = next;
         if (!ownDirectory().equals(directory) && (isWanted() || isRetired())) {
@@ -84,7 +84,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         renew();
     }
 
-    /** Takes settings that differ only in what is read for each message; false where it does not run. */
+    /** Applies per-message settings without a rebuild; returns false if the bridge is not running. */
     boolean reconfigure(Configuration next) {
         Bridge running = running();
         if (running == null) {
@@ -96,7 +96,6 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         return true;
     }
 
-    /** It is in no configuration any more. */
     void removed() {
         counters.remove();
         log.warn("{}: removed from the configuration; its queue stays in {} as an orphan", this, directory);
@@ -233,7 +232,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
         return Partitions.open(settings(), directory, context, counters.queue());
     }
 
-    /** Has the queue that it had under its former name, where that is known. */
+    /** Adopts the queue stored under its former name, if there is one. */
     private void takeOver(@Nullable String former) {
         LogId queue = former == null
                 ? null
@@ -281,7 +280,7 @@ final class ManagedBridge extends Managed<Partitions, Bridge> {
                     directory,
                     counters.queued());
         }
-        // Before, since nobody knows what is left when it fails; what a bridge finds later is counted anew.
+        // Counted first, because a failed deletion leaves an unknown rest. The next start counts what it finds.
         counters.purged();
         context.engine().bridgeLogs().delete(directory);
         return true;

@@ -32,12 +32,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open partitions of a bridge: those that new messages go to, and those of earlier generations, which are published
- * first ({@link BridgeLogs.Layout}). Thread-safe.
+ * The open partitions of a bridge. New messages go to the current generation; earlier generations are published first ({@link
+ * BridgeLogs.Layout}). Thread-safe.
  */
 final class Partitions {
 
-    /** First that which new messages go to, then the earlier ones, of these the oldest first. */
+    /** The current generation, then the earlier ones, oldest first. */
     private final List<Generation> generations = new ArrayList<>();
 
     /** Held while files are closed or deleted. A separate lock keeps the status available while a volume hangs. */
@@ -141,7 +141,7 @@ final class Partitions {
         }
     }
 
-    /** Those that new messages go to, by index. */
+    /** The partitions for new messages, by index. */
     synchronized List<PartitionQueue> present() {
         return List.copyOf(generations.get(0).queues);
     }
@@ -154,7 +154,7 @@ final class Partitions {
         return generations.size() > 1;
     }
 
-    /** Whether the generation to publish now is an earlier one and empty. */
+    /** Whether the oldest of the earlier generations is empty. */
     synchronized boolean isSurplusEmpty() {
         return hasSurplus() && snapshots().get(1).stream().allMatch(Partitions::isEmpty);
     }
@@ -164,9 +164,9 @@ final class Partitions {
     }
 
     /**
-     * Closes and deletes the empty generation; blocks.
+     * Closes and deletes the empty generation. Blocks.
      *
-     * @throws StorageException where something of it stays
+     * @throws StorageException if the deletion is incomplete
      */
     void retireSurplus() {
         synchronized (closing) {
@@ -198,7 +198,7 @@ final class Partitions {
         return deadLetters;
     }
 
-    /** All that waits, the earlier generations last. */
+    /** The whole backlog, with the earlier generations last. */
     synchronized StoredMessages waiting() {
         return new StoredMessages(all().toList());
     }

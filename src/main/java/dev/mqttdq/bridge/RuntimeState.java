@@ -2,11 +2,11 @@ package dev.mqttdq.bridge;
 
 import dev.mqttdq.message.Labelled;
 
-/** What there is of a bridge: its workers and its stores. */
+/** The state of a bridge's workers and stores. */
 public enum RuntimeState implements Labelled {
-    /** All its partitions and connectors are there and sound. */
+    /** All partitions and connectors are healthy. */
     RUNNING,
-    /** Some are missing, cannot store, or lost something when they were opened. */
+    /** Some are missing, cannot store, or found lost messages when they opened. */
     DEGRADED,
     /** Disabled: no workers, no queue. */
     PURGED

@@ -4,7 +4,7 @@ import dev.mqttdq.store.StorageException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** Says in one sentence why the service cannot start with its data directory. */
+/** Explains in one sentence why the service cannot start with its data directory. */
 final class StorageFailureAnalyzer extends AbstractFailureAnalyzer<StorageException> {
 
     @Override

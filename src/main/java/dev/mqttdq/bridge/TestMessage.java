@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** A message that somebody sends to see where it gets; its payload tells it from all others. Thread-safe. */
+/** A message that tests a bridge end to end, identified by its unique payload. Thread-safe. */
 public final class TestMessage {
 
     private final byte[] payload = ("test of mqtt-dq " + UUID.randomUUID()).getBytes(StandardCharsets.UTF_8);
@@ -22,12 +22,12 @@ public final class TestMessage {
         return payload.clone();
     }
 
-    /** Done when it is on disk, so long after it arrived. */
+    /** Completes with the time from its arrival until it was stored. */
     public CompletableFuture<Duration> stored() {
         return stored;
     }
 
-    /** Done when the remote has taken it, so long after it was sent. */
+    /** Completes with the time from sending until the remote acknowledged it. */
     public CompletableFuture<Duration> taken() {
         return taken;
     }

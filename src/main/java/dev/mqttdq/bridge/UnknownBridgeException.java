@@ -1,6 +1,6 @@
 package dev.mqttdq.bridge;
 
-/** There is nothing of this name to operate on. */
+/** No enabled bridge or orphaned queue has this name. */
 public class UnknownBridgeException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -1,4 +1,4 @@
-/** A bridge's life: start, stop, difference and rebuild, its counters and snapshots. */
+/** Bridges: their assembly, reconfiguration, counters and status. */
 @NullMarked
 package dev.mqttdq.bridge;
 

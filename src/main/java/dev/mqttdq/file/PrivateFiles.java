@@ -8,8 +8,8 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /**
- * New files and directories that only the user of the service may read, whatever its umask is. What exists stays as its
- * owner made it. Where a file system knows no such permissions, it decides.
+ * Creates files and directories that only the service's user can read, whatever the umask. Existing ones keep their permissions. File
+ * systems without POSIX permissions use their defaults.
  */
 public final class PrivateFiles {
 
@@ -18,12 +18,12 @@ public final class PrivateFiles {
 
     private PrivateFiles() {}
 
-    /** Makes a directory, and those above it, where they are missing. */
+    /** Creates a directory and its missing parents. */
     public static Path createDirectories(Path directory) throws IOException {
         return Files.createDirectories(directory, only("rwx------"));
     }
 
-    /** What a file is to be created with. */
+    /** The attributes for a new file. */
     public static FileAttribute<?>[] ofFile() {
         return only("rw-------");
     }

@@ -17,8 +17,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A file that is replaced at once: whoever reads it, even after a power failure, finds the old content or the new one.
- * The last {@value #KEPT} versions stay beside it as {@code <name>.<number>.bak}, the highest number being the latest.
+ * A file that is replaced atomically, so that a reader finds the old or the new content even after a power failure. The last {@value
+ * #KEPT} versions are kept beside it as {@code <name>.<number>.bak}; the highest number is the latest.
  */
 public final class VersionedFile {
 
@@ -49,7 +49,7 @@ public final class VersionedFile {
         return Optional.empty();
     }
 
-    /** The versions that are kept, by number, and when each was replaced; none where they cannot be read. */
+    /** When each kept version was replaced, by number; empty if they cannot be listed. */
     public Map<Integer, Instant> versions() {
         Map<Integer, Instant> times = new TreeMap<>();
         try {
@@ -85,7 +85,7 @@ public final class VersionedFile {
         return Files.isSymbolicLink(path) ? path.toRealPath() : path;
     }
 
-    /** Replaces the content; when this fails, the old one stands. The directory must be there. */
+    /** Replaces the content, or leaves the old one on failure. The directory must exist. */
     public void replace(String text) throws IOException {
         Path target = target();
         NavigableMap<Integer, Path> before = versions(target);

@@ -7,9 +7,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the drain of this instance is.
+ * The progress of this instance's drain.
  *
- * @param bridges those that are drained or being drained, by name; none while serving
+ * @param bridges the draining and drained bridges, sorted by name; empty while serving
  * @param queues the same for message queues
  */
 public record DrainReport(State state, List<Remains> bridges, List<Remains> queues) {
@@ -27,26 +27,26 @@ public record DrainReport(State state, List<Remains> bridges, List<Remains> queu
      * <pre>
      * SERVING ──drain──▶ DRAINING ──deadline──▶ EXPIRED
      *    ▲                  │                      │
-     *    │all resumed       └─────▶ DRAINED ◀──────┘nothing remains any more
+     *    │all resumed       └─────▶ DRAINED ◀──────┘nothing remains
      * </pre>
      */
     public enum State implements Labelled {
-        /** Nobody asked for it, or every bridge was resumed and there are no message queues. */
+        /** No drain was requested, or every bridge was resumed and there are no message queues. */
         SERVING,
         DRAINING,
-        /** Nothing remains. */
+        /** No message or session remains. */
         DRAINED,
-        /** Something remains, and the deadline is over. */
+        /** The deadline has passed before the drain was complete. */
         EXPIRED
     }
 
     /**
-     * What is left of a bridge or message queue whose instance goes away.
+     * The drain progress of one bridge or message queue.
      *
-     * @param directory which keeps what remains
-     * @param remaining messages on disk without an end
-     * @param sessionEnded whether the local broker has forgotten the session, all that it held being stored
-     * @param reason why something is left; null when nothing is
+     * @param directory holds the remaining messages
+     * @param remaining unsettled messages on disk
+     * @param sessionEnded whether all messages of the broker session are stored, and the session is ended
+     * @param reason why the drain is incomplete; null if it is complete
      */
     public record Remains(
             String name,
@@ -55,7 +55,7 @@ public record DrainReport(State state, List<Remains> bridges, List<Remains> queu
             boolean sessionEnded,
             @Nullable String reason) {
 
-        /** Whether nothing is left, neither on disk nor at the local broker. */
+        /** Whether both the disk and the broker session are empty. */
         public boolean drained() {
             return sessionEnded && remaining == 0;
         }

@@ -4,10 +4,10 @@ import dev.mqttdq.lifecycle.DrainReport.Remains;
 import dev.mqttdq.message.Labelled;
 import java.util.List;
 
-/** Everything of one kind that takes messages from the local broker, to be drained together. Any thread may call. */
+/** All bridges or all message queues, which are drained together. Thread-safe. */
 public interface Drainable {
 
-    /** What is drained, in the order of reports. */
+    /** In the order of reports. */
     enum Kind implements Labelled {
         BRIDGE,
         QUEUE
@@ -15,12 +15,12 @@ public interface Drainable {
 
     Kind kind();
 
-    /** Has all of them take no more than the local broker holds for them; also those that come later. Joins what has begun. */
+    /** Unsubscribes all, including those added later. Each still stores the messages in its broker session. Idempotent. */
     void drain();
 
-    /** Whether there are some that are not drained, as before {@link #drain} or after they were told to stay. */
+    /** Whether any is not draining, as before {@link #drain} or after a resume. */
     boolean isServing();
 
-    /** Of those that are drained or being drained, by name. */
+    /** The progress of those that are draining or drained, sorted by name. */
     List<Remains> remains();
 }

@@ -14,22 +14,21 @@ import org.springframework.integration.graph.IntegrationGraphServer;
 import org.springframework.stereotype.Component;
 
 /**
- * Registers Spring Integration flows, and draws them for {@code /actuator/integrationgraph} as they are when it is asked.
- * They come and go while the service runs, and the framework cannot draw one that is half registered: only one of both
- * happens at a time.
+ * Registers Spring Integration flows, and builds their graph on demand for {@code /actuator/integrationgraph}. Both are synchronized,
+ * because flows change at runtime and the framework cannot graph a partly registered one.
  */
 @Component
 public class Flows extends IntegrationGraphServer implements InboundFlow.Registry {
 
     private final IntegrationFlowContext context;
-    /** Part of each id, since an id whose registration once failed can never be used again. */
+    /** Part of each ID, because an ID whose registration has failed cannot be reused. */
     private long generation;
 
     public Flows(IntegrationFlowContext context) {
         this.context = context;
     }
 
-    /** Draws nothing, since nobody asked yet. */
+    /** The graph is built only on demand. */
     @Override
     public void onApplicationEvent(ContextRefreshedEvent event) {}
 
@@ -44,9 +43,9 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
     }
 
     /**
-     * Adapter → one channel for each partition, by a router where there are several. Not started yet.
+     * Connects an adapter to one channel per partition, through a router if there are several. The flow is not started.
      *
-     * @param name of the flow, to which the generation is added
+     * @param name the flow's ID without the generation
      */
     @Override
     public synchronized IntegrationFlowRegistration inbound(
@@ -69,11 +68,7 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
         return registration.register();
     }
 
-    /**
-     * Any other flow, which is started.
-     *
-     * @param channel what it begins with
-     */
+    /** Registers and starts a flow that begins with this channel. */
     public synchronized IntegrationFlowRegistration outbound(String name, IntegrationFlow flow, Object channel) {
         String id = name + "-" + ++generation;
         return context.registration(flow)
@@ -82,7 +77,7 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
                 .register();
     }
 
-    /** Any other flow. Not started yet, because starting may block. */
+    /** Registers a flow without starting it, because starting may block. */
     public synchronized IntegrationFlowRegistration register(String name, IntegrationFlow flow) {
         return context.registration(flow)
                 .id(name + "-" + ++generation)
@@ -90,7 +85,7 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
                 .register();
     }
 
-    /** Stops a flow and forgets it. */
+    /** Stops and unregisters a flow. */
     @Override
     public synchronized void remove(IntegrationFlowRegistration flow) {
         flow.destroy();

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * What each bridge, or each message queue, of this instance did in the last 24 hours, a point a minute. Kept in a small file for
- * each day (UTC), of which there are two; without them, as on a full disk, only a restart forgets. Thread-safe.
+ * The last 24 hours of each bridge or queue of this instance, with one point per minute. It is stored in two small files, one per UTC
+ * day. If they cannot be written, the history lasts until the process ends. Thread-safe.
  */
 public final class History {
 
@@ -40,26 +40,26 @@ public final class History {
     private final Catalog catalog;
     private final String group;
     private final InstantSource clock;
-    /** By name and minute modulo their number. */
+    /** Ring buffers by name, indexed by minute. */
     private final Map<String, Point[]> days = new HashMap<>();
 
     private Map<String, Sample> before = Map.of();
     private boolean failed;
 
     /**
-     * One of them at one moment; the first three count since the start of the service.
+     * One bridge or queue at one moment. The first three numbers count from the start of the process.
      *
-     * @param taken messages that came in
-     * @param given messages that the remote, or a consumer, took
-     * @param status in one word of small letters
+     * @param taken received messages
+     * @param given messages that the remote or a consumer acknowledged
+     * @param status one lower-case word
      */
     public record Sample(String name, long taken, long given, long dropped, long waiting, String status) {}
 
     /**
-     * A minute.
+     * One minute.
      *
      * @param minute since the epoch
-     * @param waiting at its end, as the status
+     * @param waiting the backlog at the end of the minute
      */
     private record Point(int minute, int taken, int given, int dropped, int waiting, String status) {
 
@@ -84,11 +84,11 @@ public final class History {
     }
 
     /**
-     * A day as columns with a value for each minute; null where the service did not run.
+     * A day as columns with one value per minute, which is null if the service was not running.
      *
      * @param from the first minute
-     * @param in messages that came in
-     * @param out messages that the remote, or a consumer, took
+     * @param in received messages
+     * @param out messages that the remote or a consumer acknowledged
      */
     public record Day(
             Instant from,
@@ -127,7 +127,7 @@ public final class History {
         return catalog.list(group).stream().filter(key -> key.endsWith(".csv")).toList();
     }
 
-    /** A line that a crash has cut off is left out. */
+    /** Skips a line that a crash has truncated. */
     private void read(String line) {
         if (LINE.matcher(line).matches()) {
             String[] fields = line.split(",");
@@ -147,7 +147,7 @@ public final class History {
         days.computeIfAbsent(name, any -> new Point[MINUTES])[point.minute() % MINUTES] = point;
     }
 
-    /** Notes the minute that has passed since the last call. */
+    /** Records the minute since the last call. */
     @Scheduled(fixedRate = SECONDS * 1_000)
     synchronized void note() {
         int minute = minute();
@@ -199,7 +199,7 @@ public final class History {
         }
     }
 
-    /** The last day of one of them, from the first minute that is known; empty where there is none. */
+    /** The last day of a bridge or queue, from its first known minute; empty if there is none. */
     public synchronized Day of(String name) {
         loadIfTakenOver(Set.of(name));
         int now = minute();

@@ -43,22 +43,22 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Has all bridges, or all message queues, be as they are to be, and follows changes: only what differs is touched. What cannot
- * start, or takes long to open, holds up no other; what fails is tried again until it works. Nothing is opened or deleted
- * before its last run has ended, and sessions at the local broker that nobody needs any more are ended there.
+ * Reconciles all bridges, or all message queues, with the configuration, and touches only those that changed. A unit that fails or opens
+ * slowly blocks no other, and failures are retried. A directory is never opened or deleted while its previous user is stopping. Unused
+ * broker sessions are ended.
  *
- * <p>All changes happen one after another on one thread, {@code <kind>-manager}, which is begun when there is something to do.
- * A change of the configuration that comes before {@link #start} is followed by that. It is started once.
+ * <p>All changes run on one thread, {@code <kind>-manager}, which starts with its first task. A configuration change before {@link
+ * #start} is applied by it. A manager is started only once.
  */
 public abstract class LifecycleManager<M extends Managed<?, ?>>
         implements SmartLifecycle, ConfigurationListener, Drainable {
 
     private static final Logger log = LoggerFactory.getLogger(LifecycleManager.class);
-    private static final Duration CHANGE_LIMIT = Duration.ofSeconds(60);
-    private static final int MOST_NAMES = 10;
+    private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(60);
+    private static final int MAX_LOGGED_NAMES = 10;
     private static final Duration COUNTER_INTERVAL = Duration.ofSeconds(1);
-    /** Who asks for something new finds it running, if it can be opened within this. */
-    private static final Duration OPENING_PATIENCE = Duration.ofSeconds(5);
+    /** A request that creates a unit waits this long for it to open, so that the response usually shows it running. */
+    private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
 
     private final Kind kind;
     private final ActiveConfiguration configurations;
@@ -69,10 +69,10 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private final ParallelTasks parallel;
     private final SessionEnds ends;
     private final Handovers<M> handovers;
-    private final AtomicBoolean settleRequested = new AtomicBoolean();
+    private final AtomicBoolean reconcileRequested = new AtomicBoolean();
     private final Times times;
     private final Map<String, M> all = new ConcurrentSkipListMap<>();
-    /** The directories of those that are being ended. */
+    /** The directories of units that are stopping. */
     private final Set<LogId> ending = ConcurrentHashMap.newKeySet();
 
     private volatile Configuration followed;
@@ -83,20 +83,19 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     private volatile boolean draining;
     private volatile boolean running;
-    /** Whether it runs and still takes changes. */
+    /** Whether it is running and still accepts changes. */
     private volatile boolean active;
 
     private @Nullable Future<?> next;
-    /** Of which the log does not say yet that they run. */
-    private final List<M> begun = new ArrayList<>();
+    /** Units whose start has not been logged yet. */
+    private final List<M> started = new ArrayList<>();
 
     /**
-     * @param retry between two attempts at what failed
-     * @param stop how long the end of some holds up others
+     * @param retry the delay before a failed step is retried
+     * @param stop how long stopping units may block other changes
      */
     public record Times(Duration retry, Duration stop) {
 
-        /** As long as people are ready to wait. */
         public static final Times DEFAULT = new Times(BackOff.STEADY, Duration.ofSeconds(20));
     }
 
@@ -124,7 +123,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         clustered = followed.cluster().enabled();
     }
 
-    /** Has {@link #all} be what a new configuration says. On the manager's thread, as all that follows. */
+    /** Updates {@link #all} for a new configuration. This and the following hooks run on the manager's thread. */
     protected abstract void follow(Configuration before, Configuration now);
 
     /** The settings on which instances with shared storage must agree before any of them removes something. */
@@ -139,7 +138,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         return ownership.isAgreed(kind.label());
     }
 
-    /** Removes what others have left behind; false where that has to be tried again. */
+    /** Removes leftover data; returns false if that has to be retried. */
     protected boolean tidy() {
         return true;
     }
@@ -152,8 +151,8 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     /** Stops the work of {@link #drainUnusedSessions} at shutdown. */
     protected void stopDraining() {}
 
-    /** Whether there is something to do before anybody asks for it. */
-    @SuppressWarnings("ReferenceEquality") // each configuration is another, equal or not
+    /** Whether the manager has to run at startup. */
+    @SuppressWarnings("ReferenceEquality") // A reload counts even if the configuration is equal.
     protected boolean hasWork() {
         return !all.isEmpty()
                 || followed != configurations.current()
@@ -162,31 +161,27 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
                                 !sessions.others(clientIds(), broker.server()).isEmpty());
     }
 
-    /** How often to look whether all is still as it is to be. */
+    /** The interval of the periodic reconciliation. */
     protected Duration interval() {
         return Duration.ofHours(1);
     }
 
-    /** The failure of who asks for a change that cannot be. */
+    /** The exception for a change that the manager cannot apply now. */
     protected RuntimeException notReady(String why) {
         return new IllegalStateException(why);
     }
 
-    /** The configuration that was followed last. */
+    /** The most recently applied configuration. */
     protected final Configuration followed() {
         return followed;
     }
 
-    /** All that are configured, by name; any thread may look. */
+    /** All configured units by name. Thread-safe. */
     public final Map<String, M> all() {
         return all;
     }
 
-    /**
-     * One while it runs.
-     *
-     * @throws StorageException where it does not
-     */
+    /** @throws StorageException if the unit is not running */
     protected final <R extends Running> R whileRunning(Managed<?, R> one) {
         R running = one.running();
         if (running == null) {
@@ -198,7 +193,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         return running;
     }
 
-    /** Adds one, which is started by {@link #settle}. */
+    /** Adds a unit, which starts with the next {@link #reconcileAll}. */
     protected final void add(M added) {
         if (draining) {
             added.drain();
@@ -213,7 +208,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     public void start() {
         running = true;
         active = true;
-        ownership.watch(this::settleSoon);
+        ownership.watch(this::reconcileSoon);
         if (ownership.isShared()) {
             execute(this::saveCounters);
         }
@@ -223,11 +218,11 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
     }
 
-    private void settleSoon() {
-        if (settleRequested.compareAndSet(false, true)) {
+    private void reconcileSoon() {
+        if (reconcileRequested.compareAndSet(false, true)) {
             execute(() -> {
-                settleRequested.set(false);
-                settle();
+                reconcileRequested.set(false);
+                reconcileAll();
             });
         }
     }
@@ -238,14 +233,14 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     }
 
     private void handOver(List<M> leaving) {
-        atOnce(leaving.stream().filter(Managed::isOwned).toList(), Managed::quiesce);
+        inParallel(leaving.stream().filter(Managed::isOwned).toList(), Managed::quiesce);
         end(leaving);
     }
 
     /** Opens nothing and connects to no broker until {@link #activate}. The first call must precede {@link #start}. */
     public final void standBy(String reason) {
         standby = reason;
-        execute(this::settle);
+        execute(this::reconcileAll);
     }
 
     /** Ends the standby and starts everything. */
@@ -253,7 +248,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         change(() -> {
             standby = null;
             all.values().forEach(Managed::renew);
-            settle();
+            reconcileAll();
         });
     }
 
@@ -293,7 +288,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // as above
+    @SuppressWarnings("ReferenceEquality") // A reload counts even if the configuration is equal.
     private void follow() {
         Configuration before = followed;
         Configuration now = configurations.current();
@@ -305,11 +300,11 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         if (ownership.isShared()) {
             ownership.announce(kind.label(), ClientIdHash.of(sharedSettings(now)));
         }
-        settle();
+        reconcileAll();
     }
 
-    /** Has all be as they are to be, now and as long as some are not. */
-    protected final void settle() {
+    /** Starts and stops units until they match the configuration, and schedules a retry for those that fail. */
+    protected final void reconcileAll() {
         if (!active) {
             return;
         }
@@ -331,14 +326,14 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             stopDraining();
         }
         end(all.values().stream().filter(Managed::mustStop).toList());
-        List<M> unsettled =
-                all.values().stream().filter(one -> !one.isSettled()).toList();
-        waiter.awaitAll(unsettled.stream().map(this::open).toList(), OPENING_PATIENCE);
-        unsettled.forEach(this::startIfOpen);
+        List<M> pending =
+                all.values().stream().filter(one -> !one.isReconciled()).toList();
+        waiter.awaitAll(pending.stream().map(this::open).toList(), OPEN_TIMEOUT);
+        pending.forEach(this::startIfOpen);
         reportBegun();
-        boolean settled =
-                tidied && !ownership.isShared() && all.values().stream().allMatch(Managed::isSettled);
-        settleIn(settled ? interval() : times.retry());
+        boolean complete =
+                tidied && !ownership.isShared() && all.values().stream().allMatch(Managed::isReconciled);
+        reconcileIn(complete ? interval() : times.retry());
     }
 
     /** Returns false while one is still being drained. */
@@ -357,11 +352,11 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         return unfinished.isEmpty();
     }
 
-    private void settleIn(Duration delay) {
+    private void reconcileIn(Duration delay) {
         if (next != null) {
             next.cancel(false);
         }
-        next = loop.schedule(delay, this::settle);
+        next = loop.schedule(delay, this::reconcileAll);
     }
 
     private List<String> clientIds() {
@@ -398,24 +393,24 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
         try {
             if (one.startIfOpen()) {
-                begun.add(one);
+                started.add(one);
             }
         } catch (RuntimeException e) {
             failed(one, e);
-            settleIn(times.retry());
+            reconcileIn(times.retry());
         }
     }
 
-    /** In one line, however many they are. */
+    /** Logs one line for any number of units. */
     private void reportBegun() {
-        if (!begun.isEmpty()) {
-            String names = begun.stream().limit(MOST_NAMES).map(M::toString).collect(Collectors.joining(", "));
+        if (!started.isEmpty()) {
+            String names = started.stream().limit(MAX_LOGGED_NAMES).map(M::toString).collect(Collectors.joining(", "));
             log.info(
                     "started with {} messages on disk: {}{}",
-                    begun.stream().mapToLong(one -> one.remains().remaining()).sum(),
+                    started.stream().mapToLong(one -> one.remains().remaining()).sum(),
                     names,
-                    begun.size() > MOST_NAMES ? " and " + (begun.size() - MOST_NAMES) + " others" : "");
-            begun.clear();
+                    started.size() > MAX_LOGGED_NAMES ? " and " + (started.size() - MAX_LOGGED_NAMES) + " others" : "");
+            started.clear();
         }
     }
 
@@ -431,9 +426,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
     }
 
-    /** Ends some, all at the same time; their messages stay on disk. */
+    /** Stops units in parallel. Their messages stay on disk. */
     protected final void end(Collection<M> ended) {
-        atOnce(ended.stream().filter(one -> ending.add(one.directory())).toList(), one -> {
+        inParallel(ended.stream().filter(one -> ending.add(one.directory())).toList(), one -> {
             LogId directory = one.directory();
             try {
                 one.stop(waiter);
@@ -443,26 +438,26 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         });
     }
 
-    /** Whether one that had this directory has not ended yet. */
+    /** Whether a previous user of this directory is still stopping. */
     protected final boolean isEnding(LogId directory) {
         return ending.contains(directory);
     }
 
-    /** Does the same with some at the same time, for each may take some seconds. */
-    protected final void atOnce(Collection<M> some, Consumer<M> action) {
+    /** Runs an action on units in parallel, because each may take seconds. */
+    protected final void inParallel(Collection<M> some, Consumer<M> action) {
         parallel.forEach(some, action, times.stop());
     }
 
-    /** Runs a task soon on the manager's thread; does nothing before the start and after the end. */
+    /** Runs a task on the manager's thread. Does nothing before the start or after the stop. */
     protected final void execute(Runnable task) {
         if (active) {
             loop.execute(task);
         }
     }
 
-    /** Runs a change on the manager's thread and waits for it; fails as it fails. Not to be called on that thread. */
+    /** Runs a change on the manager's thread, waits for it and rethrows its failure. Never call it on that thread. */
     protected final void change(Runnable change) {
-        if (!active || !hasRun(change, CHANGE_LIMIT)) {
+        if (!active || !hasRun(change, CHANGE_TIMEOUT)) {
             throw notReady("Not ready");
         }
     }
@@ -480,7 +475,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     public void stop() {
         if (running) {
             running = false;
-            rest(() -> {
+            quiesceAll(() -> {
                 ends.stop();
                 stopDraining();
                 end(all.values());
@@ -489,14 +484,14 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
     }
 
-    /** Changes and starts nothing any more, and does something with all, before {@link #stop}. */
-    protected final void rest(Consumer<M> action) {
+    /** Stops accepting changes, and runs a last action on all units before {@link #stop}. */
+    protected final void quiesceAll(Consumer<M> action) {
         if (active) {
-            rest(() -> atOnce(all.values(), action));
+            quiesceAll(() -> inParallel(all.values(), action));
         }
     }
 
-    private void rest(Runnable last) {
+    private void quiesceAll(Runnable last) {
         active = false;
         if (!hasRun(last, times.stop())) {
             log.warn(
@@ -529,7 +524,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
     }
 
-    /** Has one take no more than the local broker holds for it; true once nothing of it is left there and on disk. */
+    /** Unsubscribes a unit. Returns true once its broker session and its backlog are empty. */
     protected final boolean drain(M one) {
         if (!one.isDraining()) {
             one.drain();
@@ -537,10 +532,10 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         return one.remains().drained();
     }
 
-    /** Has one take messages again after {@link #drain}. */
+    /** Subscribes a unit again after {@link #drain}. */
     protected final void stay(M one) {
         one.stay();
-        // One that is drained by itself concerns no other.
+        // The drain of a single unit does not affect the others.
         draining &= all.values().stream().anyMatch(Managed::isDraining);
     }
 

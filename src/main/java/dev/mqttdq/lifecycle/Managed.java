@@ -19,14 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bridge or message queue that is configured, running or not. What it has counted, and whether it is draining, stays when it
- * is started anew. In lines of the log it is called as {@link #toString} says.
+ * A configured bridge or message queue, running or not. Its counters and drain state survive rebuilds. Log lines name it by {@link
+ * #toString}.
  *
- * <p>Belongs to the thread of its {@link LifecycleManager}, but for {@link #stop}, which needs only to be alone, and all that
- * tells of it.
+ * <p>Confined to the thread of its {@link LifecycleManager}. Any thread may read its state, and {@link #stop} only needs exclusive
+ * access.
  *
- * @param <S> its messages on disk, open
- * @param <R> what it is while it runs
+ * @param <S> its open storage
+ * @param <R> its running form
  */
 public abstract class Managed<S, R extends Running> {
 
@@ -43,47 +43,42 @@ public abstract class Managed<S, R extends Running> {
 
     public abstract String name();
 
-    /** Where its messages lie. */
     public abstract LogId directory();
 
-    /** Whether it is to run. */
+    /** Whether it should run. */
     protected abstract boolean isWanted();
 
-    /** The client id of its session at the local broker; empty where the broker is to forget that. */
+    /** The client ID of its broker session; empty if that session is to be ended. */
     protected abstract Optional<String> clientId();
 
-    /**
-     * Begins to open its messages, or opens them.
-     *
-     * @throws StorageException where that cannot be now; it is tried again then, as where the result fails with one
-     */
+    /** Begins to open its storage. A {@link StorageException}, thrown or as the result, causes a retry. */
     protected abstract CompletableFuture<S> open();
 
-    /** Makes it, not started yet; what is open belongs to it then. */
+    /** Creates the running form, which takes ownership of the storage and is not started yet. */
     protected abstract R run(S open);
 
-    /** Closes what {@link #open} has opened and nobody has taken over. */
+    /** Closes storage that {@link #run} has not taken over. */
     protected abstract void close(S open);
 
-    /** Does what is to be done where it is not to run; false where it is too early for that. */
+    /** Cleans up after a unit that should not run; returns false if that has to wait. */
     protected boolean retire() {
         return true;
     }
 
-    /** Messages without an end, as far as is known while it does not run. */
+    /** The last known backlog, for when it is not running. */
     protected abstract long counted();
 
-    /** It while it runs; null else. */
+    /** Null unless it is running. */
     protected final @Nullable R running() {
         return running;
     }
 
-    /** Whether its messages are being opened, which takes minutes where they are many. */
+    /** Whether its storage is opening, which takes minutes for a large backlog. */
     public final boolean isOpening() {
         return opening != null;
     }
 
-    /** Why it is not as it is to be; null where it is, or nobody has tried yet. */
+    /** Why it has not reached its desired state; null if it has, or before the first attempt. */
     public final @Nullable String problem() {
         return problem;
     }
@@ -93,7 +88,7 @@ public abstract class Managed<S, R extends Running> {
         return retired;
     }
 
-    /** It is to be something else from now on: the problems of before are over. */
+    /** Its desired state has changed, so earlier problems no longer apply. */
     protected final void renew() {
         problem = null;
         retired = false;
@@ -162,20 +157,20 @@ public abstract class Managed<S, R extends Running> {
         return !isWanted() && isStarted();
     }
 
-    /** Whether it is as it is to be, or about to. */
-    final boolean isSettled() {
+    /** Whether it is in its desired state, or opening. */
+    final boolean isReconciled() {
         if (runsElsewhere()) {
             return true;
         }
         return isWanted() ? running != null || opening != null : running == null && retired;
     }
 
-    /** Begins to open its messages, or retires it. */
+    /** Begins to open its storage, or retires it. */
     final CompletableFuture<?> begin() {
         if (isWanted()) {
-            CompletableFuture<S> begun = open();
-            opening = begun;
-            return begun;
+            CompletableFuture<S> storage = open();
+opening = storage;
+return storage;
         }
         retired = retire();
         if (retired) {
@@ -185,9 +180,9 @@ public abstract class Managed<S, R extends Running> {
     }
 
     /**
-     * Starts it where its messages are open now; false where they are not being opened, or not open yet.
+     * Starts it if its storage has finished opening, and returns whether it did.
      *
-     * @throws StorageException where they could not be opened
+     * @throws StorageException if opening failed
      */
     final boolean startIfOpen() {
         CompletableFuture<S> opened = opening;
@@ -212,14 +207,14 @@ public abstract class Managed<S, R extends Running> {
         return true;
     }
 
-    /** It is not as it is to be, for this reason; false where that was known. */
+    /** Records a problem, and returns whether it is new. */
     final boolean failed(String why) {
         boolean news = !why.equals(problem);
         problem = why;
         return news;
     }
 
-    /** Ends it, also while its messages are being opened; they stay on disk. */
+    /** Stops it, waiting for storage that is still opening. Its messages stay on disk. */
     final void stop(Waiter waiter) {
         CompletableFuture<S> opened = opening;
         opening = null;
@@ -249,7 +244,7 @@ public abstract class Managed<S, R extends Running> {
         }
     }
 
-    /** Takes no more messages than the local broker holds for it, also when it is started anew. */
+    /** Unsubscribes, and only stores the messages that its broker session holds. This lasts across rebuilds. */
     final void drain() {
         draining = true;
         R present = running;
@@ -258,12 +253,12 @@ public abstract class Managed<S, R extends Running> {
         }
     }
 
-    /** Is not drained any more when it is started anew. */
+    /** Cancels the drain for the next start. */
     protected void stay() {
         draining = false;
     }
 
-    /** Whether it is drained or being drained. */
+    /** Whether it is draining or drained. */
     final boolean isDraining() {
         return draining;
     }

@@ -3,16 +3,16 @@ package dev.mqttdq.lifecycle;
 import dev.mqttdq.egress.QueueContents;
 import dev.mqttdq.ingress.session.IngressState;
 
-/** A bridge or message queue from the moment that its messages are open. Any thread may ask how it is. */
+/** A bridge or message queue whose storage is open. Any thread may read its state. */
 public interface Running extends QueueContents {
 
-    /** Begins to take messages and to hand them out. */
+    /** Begins to receive and deliver messages. */
     void start();
 
-    /** Takes no more than the local broker holds for it, then leaves that; goes on handing out. Also before the start. */
+    /** Unsubscribes, stores the messages in its broker session and ends that session. Delivery continues. May precede the start. */
     void leave();
 
-    /** Ends it; what is stored stays on disk. Blocks for some seconds at most. */
+    /** Blocks for a few seconds at most. Stored messages stay on disk. */
     void stop() throws InterruptedException;
 
     /** Pauses or resumes delivery; does nothing if that is its state already. */
@@ -20,7 +20,7 @@ public interface Running extends QueueContents {
 
     IngressState session();
 
-    /** Messages on disk without an end. */
+    /** The number of unsettled messages on disk. */
     long remaining();
 
     String whyRemaining();

@@ -12,17 +12,15 @@ import org.slf4j.LoggerFactory;
 import org.springframework.stereotype.Component;
 
 /**
- * Empties this instance before it goes away for good. Any thread may call; nothing here waits for a broker. The thread
- * {@code scale-down} watches how far it is, from the first drain on.
+ * Drains this instance before it is removed. Thread-safe and non-blocking. The thread {@code scale-down} tracks the progress from the
+ * first drain on.
  *
- * <p>Each enabled bridge and each message queue unsubscribes at the local broker, so that other members of the share group get
- * what comes from now on, stores what the broker still holds for it, and has the broker forget its session. A bridge publishes
- * until its queue is empty; a message queue goes on delivering to its consumers. What remains when the deadline is over stays
- * on disk; bridges and queues go on until the process ends.
+ * <p>Each enabled bridge and each queue unsubscribes, so that other members of the share group receive new messages. It then stores the
+ * messages in its broker session, and ends the session. Delivery continues until the backlog is empty or the process exits, even after
+ * the deadline.
  *
- * <p><b>Known ways to lose a message:</b> where no other instance subscribes, nobody gets what is published from now on.
- * A broker may drop what it has buffered for a session when it is unsubscribed (MQTT 5.0 section 3.10.4); Mosquitto and HiveMQ
- * do not. Nothing else is lost: a session of which the broker might still hold something is not ended.
+ * <p>Messages can be lost in two ways: if no other instance subscribes, or if the broker discards a session's buffered messages on
+ * UNSUBSCRIBE (MQTT 5.0 section 3.10.4), which mosquitto and HiveMQ do not. A session that might still hold messages is never ended.
  */
 @Component
 public class ScaleDown implements AutoCloseable {
@@ -43,11 +41,10 @@ public class ScaleDown implements AutoCloseable {
     }
 
     /**
-     * Begins, and returns at once. A call while it is going on joins it; a call after the deadline gives so long again. A
-     * bridge stays drained, through rebuilds too, until the process ends or an operator resumes it; a message queue until the
-     * process ends.
+     * Begins a drain and returns at once. A repeated call joins the running drain, or sets a new deadline if the old one has passed. The
+     * drain lasts until the process exits, unless an operator resumes a bridge.
      *
-     * @param deadline after which what remains is logged
+     * @param deadline after which the remaining backlog is logged
      */
     public synchronized DrainReport drain(Duration deadline) {
         boolean joins = report().state() == State.DRAINING;

@@ -1,7 +1,4 @@
-/**
- * The life of whatever takes messages from the local broker, bridges and message queues alike: started, tried again, replaced,
- * stopped, and emptied before the instance goes away for good.
- */
+/** The lifecycle that bridges and message queues share: start, retry, rebuild, stop, and the drain before a scale-down. */
 @NullMarked
 package dev.mqttdq.lifecycle;
 

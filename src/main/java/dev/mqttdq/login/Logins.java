@@ -189,7 +189,7 @@ public final class Logins {
         Check check = next.get();
         // Another one may have found out meanwhile.
         Outcome known = known(check);
-        answer(check, known == null ? settle(check, matches(check)) : known);
+        answer(check, known == null ? conclude(check, matches(check)) : known);
     }
 
     /** What can be said without the slow hash; null where that has to tell. */
@@ -203,19 +203,19 @@ public final class Logins {
             return Outcome.TOO_MANY_FAILURES;
         }
         if (check.stored == null) {
-            return settle(check, false);
+            return conclude(check, false);
         }
         Boolean matches = right.matches(check.attempt.username(), check.stored, check.proof);
         if (matches == null && check.stored.startsWith(PLAIN)) {
             matches = matches(check);
         }
         if (matches != null) {
-            return settle(check, matches);
+            return conclude(check, matches);
         }
         return tooMany ? Outcome.TOO_MANY_FAILURES : null;
     }
 
-    private Outcome settle(Check check, boolean matches) {
+    private Outcome conclude(Check check, boolean matches) {
         if (check.stored != null && matches) {
             right.remember(check.attempt.username(), check.stored, check.proof);
             ofUsers.welcome(check.source);

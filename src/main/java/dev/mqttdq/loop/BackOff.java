@@ -3,18 +3,15 @@ package dev.mqttdq.loop;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 
-/**
- * Waiting times between attempts, each twice as long as the one before, up to a longest. Whatever this service tries again, it
- * tries again after a time that stands here. Not thread-safe, but for {@link #after}.
- */
+/** Exponential retry delays with a maximum. All retry delays of the service are defined here. Only {@link #after} is thread-safe. */
 public final class BackOff {
 
-    /** Between attempts that cost little and hold up nobody: to start a bridge or a queue, to listen on a port. */
+    /** For cheap retries that block nothing, such as starting a bridge or binding a port. */
     public static final Duration STEADY = Duration.ofSeconds(5);
 
     private static final Duration LONGEST = Duration.ofSeconds(60);
     private static final double JITTER = 0.25;
-    /** More would not make a first time longer than every longest one, but more than a number holds. */
+    /** Enough to reach any maximum, and few enough not to overflow. */
     private static final int MOST_DOUBLINGS = 20;
 
     private final Duration first;
@@ -23,8 +20,8 @@ public final class BackOff {
     private int failures;
 
     /**
-     * For what others may try at the same instant, as to connect to a broker or to publish what it refused: 1 s to 60 s, each
-     * shortened by up to a quarter at random.
+     * For retries that many clients may make at once, such as connecting or publishing: 1 s to 60 s, shortened by up to a quarter of
+     * jitter.
      */
     public BackOff(RandomGenerator random) {
         this(Duration.ofSeconds(1), LONGEST, random);
@@ -36,7 +33,7 @@ public final class BackOff {
         this.random = random;
     }
 
-    /** For the broker beside this service, whose messages wait for it when it is there again: 1 s to 10 s. */
+    /** For the local broker, which queues messages as soon as it is back: 1 s to 10 s. */
     public static BackOff ofLocalBroker(RandomGenerator random) {
         return new BackOff(Duration.ofSeconds(1), Duration.ofSeconds(10), random);
     }
@@ -46,7 +43,7 @@ public final class BackOff {
         return new BackOff(STEADY, LONGEST, () -> 0);
     }
 
-    /** For what a disk does not do: 100 ms to 5 s. */
+    /** For disk errors: 100 ms to 5 s. */
     public static BackOff ofDisk() {
         return new BackOff(Duration.ofMillis(100), STEADY, () -> 0);
     }
@@ -56,7 +53,7 @@ public final class BackOff {
         return after(failures);
     }
 
-    /** How long to wait after so many failures one after another, the first being 1. */
+    /** The delay after this many consecutive failures, counted from 1. */
     public Duration after(int failures) {
         Duration doubled = first.multipliedBy(1L << Math.min(failures - 1, MOST_DOUBLINGS));
         Duration delay = doubled.compareTo(longest) < 0 ? doubled : longest;

@@ -14,10 +14,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
- * One thread that owns the mutable state of everything that runs on it; it may serve others too. Tasks must not block; they run
- * in the order in which they were given, delayed ones when they are due. A task that throws is logged and does not stop the others.
+ * Runs tasks in order on one thread, which owns their mutable state and may serve other loops too. Tasks on a shared thread must not
+ * block. An exception is logged and does not affect other tasks.
  *
- * <p>What queues up here is bounded by its senders: windows, batches and timers.
+ * <p>The senders bound the queue, through their windows, batches and timers.
  */
 public final class EventLoop implements TaskLoop, AutoCloseable {
 
@@ -50,9 +50,9 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
     }
 
     /**
-     * Runs on a thread that others use too, and that stays when this is closed.
+     * Runs on a shared thread, which outlives this loop.
      *
-     * @param kind the field of its log lines that has the owner's name
+     * @param kind the name of the log field for the owner
      */
     public EventLoop(
             ScheduledExecutorService thread,
@@ -76,7 +76,7 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
         executor.execute(guarded(task));
     }
 
-    /** Runs a task at once, for a caller who is on this thread already; drops it when the loop is closed. */
+    /** Runs a task inline, for a caller on this thread; drops it if the loop is closed. */
     public void runNow(Runnable task) {
         assertOnLoop();
         guarded(task).run();
@@ -94,8 +94,8 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
     }
 
     /**
-     * Runs a task and waits for it, at most so long; returns whether it ran, and fails as it fails. It runs also when nobody
-     * waits for it any more. Not to be called on the loop itself.
+     * Runs a task, waits for it and rethrows its failure. Returns false after the timeout, but the task still runs. Never call it on the
+     * loop itself.
      */
     public boolean executeAndWait(Runnable task, Duration limit) throws InterruptedException {
         CompletableFuture<Boolean> ran = new CompletableFuture<>();
@@ -130,7 +130,6 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
         return waiter.await(work, limit);
     }
 
-    /** Fails where the caller is not on this loop; that is a bug. */
     public void assertOnLoop() {
         if (Thread.currentThread() != thread) {
             throw new IllegalStateException(
@@ -138,7 +137,7 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
         }
     }
 
-    /** Runs the tasks that are due already and no more, and ends the thread where that is this loop's own; waits for neither. */
+    /** Lets the tasks that are already due run, and ends a dedicated thread afterwards. Does not wait. */
     @Override
     public void close() {
         if (shared) {

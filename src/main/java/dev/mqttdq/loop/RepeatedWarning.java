@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A warning that may come up with every message, said at most once in five seconds. What was kept back is said a minute later at
- * the latest, also where nothing comes up again. Thread-safe.
+ * Logs a warning that may occur with every message at most once in five seconds. Suppressed repetitions are reported within a minute,
+ * even if no further one occurs. Thread-safe.
  */
 public final class RepeatedWarning {
 
@@ -22,7 +22,7 @@ public final class RepeatedWarning {
     private long last;
     private boolean said;
     private long unsaid;
-    /** The last line that was not said yet. */
+    /** The most recent suppressed line. */
     private @Nullable LongConsumer kept;
 
     /** @param nanoTime a monotonic clock */
@@ -30,18 +30,18 @@ public final class RepeatedWarning {
         this(nanoTime, A_MINUTE_LATER);
     }
 
-    /** @param later runs what is to be said after a minute */
+    /** @param later runs a task after a minute */
     RepeatedWarning(LongSupplier nanoTime, Executor later) {
         this.nanoTime = nanoTime;
         this.later = later;
     }
 
-    /** Runs the line, with the number of times it was kept back since it last ran; or keeps it back. */
+    /** Logs the line with the number of suppressed repetitions, or suppresses it. */
     public void warn(LongConsumer line) {
         warn(1, times -> line.accept(times - 1));
     }
 
-    /** The same where there is more to warn of at once: the line is run with all there was since it last ran. */
+    /** Like {@link #warn(LongConsumer)} for several events. The line gets the total since it was last logged. */
     public void warn(long times, LongConsumer line) {
         boolean first;
         synchronized (this) {

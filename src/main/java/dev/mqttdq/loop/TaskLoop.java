@@ -3,7 +3,7 @@ package dev.mqttdq.loop;
 import java.time.Duration;
 import java.util.concurrent.Future;
 
-/** Runs the tasks of one owner one after another, in the order in which they were given; delayed ones when they are due. */
+/** Runs the tasks of one owner in order, and delayed ones when they are due. */
 public interface TaskLoop {
 
     /** Runs a task soon. */

@@ -1,4 +1,4 @@
-/** Threads that own what they change, how long to wait before something is tried again, and what is said only now and then. */
+/** Single-threaded loops, retry delays, rate limits and leases. */
 @NullMarked
 package dev.mqttdq.loop;
 

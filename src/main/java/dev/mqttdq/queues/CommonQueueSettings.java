@@ -12,10 +12,10 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What the configuration says of all queues alike.
+ * The settings that apply to all queues.
  *
- * @param instance this one, alone or one of several that share the local messages
- * @param publisher where it says who published a message
+ * @param instance this instance, alone or in a share group
+ * @param publisher the properties that identify a message's publisher
  */
 record CommonQueueSettings(BrokerSettings local, Instance instance, Publisher publisher) {
 
@@ -30,9 +30,8 @@ record CommonQueueSettings(BrokerSettings local, Instance instance, Publisher pu
     }
 
     /**
-     * The session of a queue at the local broker. Each queue has a share group of its own: two that have the same filter, or a
-     * queue and a bridge, would else share what each of them is to get. It is the same at all instances, and has none of the
-     * characters that a group must not have (MQTT 5.0 section 4.8.2).
+     * The broker session of a queue. Each queue has its own share group, because otherwise queues and bridges with the same filter would
+     * split the messages between them. The group is the same on all instances, and has no forbidden characters (MQTT 5.0 section 4.8.2).
      */
     LocalSubscription subscription(QueueDefinition definition, SessionStore sessions) {
         String name =

@@ -16,13 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A subscription while it is attached to a queue: what it has been sent and has not answered, and how much more it may get.
- * Belongs to the queue's loop.
- */
+/** A subscription that is attached to a queue, with its messages in flight and its free capacity. Confined to the queue's loop. */
 final class Consumer {
 
-    /** The most that is read from the disk at a time for one consumer. */
+    /** The most messages to read from the disk at a time for one consumer. */
     static final int MOST_AT_ONCE = 256;
 
     private static final Logger log = LoggerFactory.getLogger(Consumer.class);
@@ -34,7 +31,7 @@ final class Consumer {
     /** By offset, in the order of sending. */
     private final Map<Long, Sent> unanswered = new LinkedHashMap<>();
 
-    /** Messages that went to others since it did not answer in time: they take their room until it does. */
+    /** Messages whose acknowledgement has timed out. They were redelivered to others, but count against its window until it responds. */
     private final Set<Late> overdue = new HashSet<>();
 
     private int appetite = MOST_AT_ONCE;
@@ -45,7 +42,7 @@ final class Consumer {
         clientId = subscriber.clientId();
     }
 
-    /** A message that it has: the how manieth attempt to deliver it, and since when, on the loop's clock. */
+    /** A message in flight: the number of its delivery attempt, and the loop's time when it was sent. */
     record Sent(int attempt, long since) {}
 
     private record Late(long offset, int attempt) {}
@@ -67,17 +64,16 @@ final class Consumer {
                         .toList());
     }
 
-    /** How many more it may get, as far as is known. */
+    /** How many more messages it is likely to accept. */
     int room(int window) {
         return refusing ? 0 : Math.max(0, Math.min(appetite, window - unanswered.size() - overdue.size()));
     }
 
-    /** Messages it has been sent and has not answered. */
     int inflight() {
         return unanswered.size();
     }
 
-    /** Sends it a message, or learns that it has no room; then it gets little at first when it has room again. */
+    /** Sends a message. A consumer that had no room restarts with small batches. */
     Answer offer(Delivery delivery, long now, Runnable roomAgain) {
         Answer answer = Answer.NO_ROOM;
         try {
@@ -102,19 +98,19 @@ final class Consumer {
         refusing = false;
     }
 
-    /** Takes a message back that it answers; false where it has no such message any more, or answered before. */
+    /** Removes an acknowledged or rejected message; returns false if that attempt is no longer in flight. */
     boolean answered(long offset, int attempt) {
         overdue.remove(new Late(offset, attempt));
         Sent sent = unanswered.get(offset);
         return sent != null && sent.attempt() == attempt && unanswered.remove(offset, sent);
     }
 
-    /** The message that it has longest; null where it has none. */
+    /** Its oldest message in flight; null if there is none. */
     Map.@Nullable Entry<Long, Sent> oldest() {
         return unanswered.isEmpty() ? null : unanswered.entrySet().iterator().next();
     }
 
-    /** Takes a message back that it has not answered in time; its attempt. */
+    /** Removes a message whose acknowledgement has timed out, and returns its attempt. */
     int expired(long offset) {
         int attempt = Objects.requireNonNull(unanswered.remove(offset)).attempt();
         overdue.add(new Late(offset, attempt));
@@ -122,8 +118,8 @@ final class Consumer {
     }
 
     /**
-     * Takes everything back that it has not answered, in order of offset, and lets go of the subscription and its connection:
-     * what it has rejected may remember this consumer for long.
+     * Removes all messages in flight, and returns their attempts by offset. It also releases the subscriber and its connection, because
+     * the history of a rejected message may reference this consumer for long.
      */
     SortedMap<Long, Integer> abandon() {
         subscriber = null;

@@ -82,7 +82,7 @@ final class DeadLetterTransfer {
                         batch.stream()
                                 .map(found -> DeadLetters.letter(found.stored()))
                                 .toList())
-                .thenAcceptAsync(accepted -> settle(letters, target, batch, accepted), managerThread)
+                .thenAcceptAsync(accepted -> deleteAccepted(letters, target, batch, accepted), managerThread)
                 .whenCompleteAsync(
                         (done, failure) -> {
                             inFlight.remove(queue);
@@ -110,7 +110,7 @@ final class DeadLetterTransfer {
         }
     }
 
-    private void settle(DeadLetters letters, Target target, List<Found> batch, List<Boolean> accepted) {
+    private void deleteAccepted(DeadLetters letters, Target target, List<Found> batch, List<Boolean> accepted) {
         letters.messages()
                 .delete(IntStream.range(0, batch.size())
                         .filter(accepted::get)

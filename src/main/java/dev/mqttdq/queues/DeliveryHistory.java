@@ -14,9 +14,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Remembers messages that were offered before and not consumed, and holds back those of them that nobody can take now. Only
- * offsets are kept. Of more than {@link #MOST} the longest known are forgotten and count as never delivered. Belongs to the
- * queue's loop.
+ * Tracks the offsets of messages that were offered but not consumed, and holds back those that no consumer can take now. Beyond {@link
+ * #MOST}, the oldest entries are evicted and count as never delivered. Confined to the queue's loop.
  */
 final class DeliveryHistory {
 
@@ -24,22 +23,20 @@ final class DeliveryHistory {
 
     private static final Comparator<Entry> BY_TIME = (one, other) -> Long.signum(one.until() - other.until());
 
-    /** The longest known first. */
+    /** Oldest entry first. */
     private final Map<Long, Entry> byOffset = new LinkedHashMap<>();
 
     private final TreeSet<Entry> held = new TreeSet<>(BY_TIME.thenComparing(Entry::offset));
 
-    /** How many of these each consumer has rejected, so that it need not look for one where there is none. */
+    /** How many held messages each consumer has rejected, which avoids futile searches. */
     private final Map<Consumer, Integer> notFor = new HashMap<>();
 
     /**
-     * What is known of one message.
+     * The delivery history of one message.
      *
-     * @param attempts times it was delivered
-     * @param failures of these attempts
-     * @param excluded who has rejected it, or could not read it, since it was last due to anyone: each is asked once, then it
-     *     waits
-     * @param until when it is due to anyone again where nobody else has taken it, on the loop's clock
+     * @param attempts the number of deliveries
+     * @param excluded the consumers that rejected it or could not receive it in this round; each is tried once before the message waits
+     * @param until the loop's time at which the next round begins
      */
     record Entry(long offset, int attempts, Failures failures, Set<Consumer> excluded, long until) {
 
@@ -47,17 +44,17 @@ final class DeliveryHistory {
             excluded = Set.copyOf(excluded);
         }
 
-        /** Of a message that is due to anyone: it is new, its consumer went away, or it has waited long enough. */
+        /** For a message that any consumer may get: it is new, its consumer disconnected, or its delay has passed. */
         static Entry dueToAnyone(long offset, int attempts, Failures failures) {
             return new Entry(offset, attempts, failures, Set.of(), 0);
         }
 
-        /** The same after one more attempt that failed. */
+        /** After one more failed attempt. */
         Entry failed(int attempt, Failures now) {
             return new Entry(offset, attempt, now, excluded, until);
         }
 
-        /** The same where one more does not take it; only who is attached need be remembered. */
+        /** With one more excluded consumer. Detached ones are dropped. */
         Entry notFor(Consumer another, Set<Consumer> attached, long until) {
             Set<Consumer> all = new HashSet<>(excluded);
             all.retainAll(attached);
@@ -65,18 +62,18 @@ final class DeliveryHistory {
             return new Entry(offset, attempts, failures, all, until);
         }
 
-        /** The same for anyone, but not before its time. */
+        /** For any consumer, but only after a delay. */
         Entry heldUntil(long due) {
             return new Entry(offset, attempts, failures, Set.of(), due);
         }
     }
 
     /**
-     * What {@code max_deliveries} counts of a message. Who fails it again counts only once all others who may take it have failed it
-     * too: one broken worker does not use up what healthy ones have no room for yet.
+     * The failures that count towards {@code max_deliveries}. A consumer's repeated failure counts only after all other eligible
+     * consumers have failed too, so that one broken worker cannot exhaust a message for which healthy ones have no room yet.
      *
-     * @param waits how often it was held back until it was due to anyone
-     * @param clients who have failed it
+     * @param waits how often it was delayed
+     * @param clients those that have failed it
      */
     record Failures(int count, int waits, Set<String> clients) {
 
@@ -86,7 +83,7 @@ final class DeliveryHistory {
             clients = Set.copyOf(clients);
         }
 
-        /** @param others who may take it yet */
+        /** @param others the consumers that may still take it */
         Failures by(String client, Collection<Consumer> others) {
             if (clients.contains(client)
                     && !others.stream().map(Consumer::clientId).allMatch(clients::contains)) {
@@ -102,7 +99,7 @@ final class DeliveryHistory {
         }
     }
 
-    /** @param before attempts of a message of which nothing is known */
+    /** @param before the attempts to assume for an unknown message */
     Entry of(long offset, int before) {
         Entry known = byOffset.get(offset);
         return known == null ? Entry.dueToAnyone(offset, before, Failures.NONE) : known;
@@ -129,14 +126,14 @@ final class DeliveryHistory {
         entry.excluded().forEach(consumer -> notFor.merge(consumer, 1, Integer::sum));
     }
 
-    /** Lets go of what this consumer has not rejected, those first that have waited longest. */
+    /** Releases messages that this consumer has not rejected, the longest held first. */
     List<Long> takeFor(Consumer consumer, int most) {
         if (held.size() == notFor.getOrDefault(consumer, 0)) {
             return List.of();
         }
         List<Entry> found = held.stream()
                 .filter(entry -> !entry.excluded().contains(consumer))
-                // Who went away with it and comes back is not the one to try it next.
+                // A consumer that disconnected with this message must not be the next to get it.
                 .filter(entry -> !entry.excluded().isEmpty()
                         || !entry.failures().clients().contains(consumer.clientId()))
                 .limit(most)
@@ -145,7 +142,7 @@ final class DeliveryHistory {
         return found.stream().map(Entry::offset).toList();
     }
 
-    /** Lets go of what has waited long enough: it is due to anyone again. */
+    /** Releases the messages whose delay has passed. */
     List<Long> takeDue(long now) {
         List<Long> due = new ArrayList<>();
         while (!held.isEmpty() && held.first().until() - now <= 0) {
@@ -160,7 +157,7 @@ final class DeliveryHistory {
         return due;
     }
 
-    /** Until the next has waited long enough; empty where none is held. */
+    /** The time until the next delay passes; empty if no message is held. */
     Optional<Duration> untilNextIsDue(long now) {
         return held.isEmpty()
                 ? Optional.empty()

@@ -29,42 +29,40 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands a queue's messages to its consumers, each to one of them, until one has consumed it.
+ * Delivers each message of a queue to one consumer at a time, until one acknowledges it.
  *
- * <p>Nothing is read from the disk that nobody has room for, and what turns out to have no taker goes back at once; so what
- * is handed out by the store is sent, but for a moment. Of a message that was sent only the offset is kept: for every
- * further attempt it is given back to the store and read again.
+ * <p>It reads only as many messages as the consumers have room for, and returns any without a taker to the store at once. Only the offset
+ * of a message in flight is kept; each further attempt reads it again.
  *
- * <p>Order: as stored, as long as one consumer takes all and rejects nothing. A rejected message is offered to each other
- * consumer that has room, then it waits, and then it is offered by turns with messages that are new. So it does not hold up
- * others, however often it is rejected, except when {@link #MOST_HELD} of them wait. One that is too large for a client is
- * not for that, and waits in the same way where it is for nobody; to have offered it is no attempt.
+ * <p>Messages keep their stored order if one consumer acknowledges all of them. A rejected message is offered to each other consumer with
+ * room, then delayed, and then alternates with new messages. It therefore blocks no others unless {@link #MOST_HELD} are delayed. A
+ * message that is too large for every client is delayed in the same way, which does not count as an attempt.
  *
- * <p>A message may be delivered twice: its consumer went away without an answer, or the process ended before the answer was
- * on disk. It is given up when it has expired, and becomes a dead letter when {@code max_deliveries} attempts failed: it was
- * rejected, or its consumer went away when it had no older one. What was only sent ahead does not count. Failures are counted in
- * memory; a restart begins anew. A consumer that hangs keeps none of the others' failures from counting for long.
+ * <p>A message is duplicated if its consumer disconnects without acknowledging it, or the process ends before the settlement is durable.
+ * It is dropped when it expires, and dead-lettered after {@code max_deliveries} failures. A failure is a rejection, or a disconnect while
+ * it was the consumer's oldest message; prefetched messages do not count. Failures are counted in memory only. A hung consumer delays the
+ * counting of other consumers' failures only briefly.
  *
- * <p>Belongs to the queue's loop, on which everything here is called.
+ * <p>Confined to the queue's loop.
  */
 final class Dispatcher {
 
-    /** Messages that may wait after a rejection, or for somebody who can read them. */
+    /** The maximum number of messages that are delayed after a rejection, or for their size. */
     static final int MOST_HELD = 10_000;
 
-    /** How long a message waits that nobody can read; who comes meanwhile is offered it at once. */
+    /** The delay for a message that is too large for every consumer. A new consumer is offered it at once. */
     private static final Duration UNREADABLE_WAIT = Duration.ofSeconds(10);
 
-    /** The longest that is waited for another attempt, unless {@code redispatch_interval} is longer. */
-    private static final Duration LONGEST_BACK_OFF = Duration.ofSeconds(30);
+    /** The maximum retry delay, unless {@code redispatch_interval} is longer. */
+    private static final Duration MAX_BACK_OFF = Duration.ofSeconds(30);
 
-    /** Who had no room for a message that waited for so long is not waited for any more before its failures count. */
-    private static final Duration PATIENCE_WITH_OTHERS = Duration.ofSeconds(10);
+    /** After this delay, failures count even if another consumer has not had room to try the message. */
+    private static final Duration MAX_WAIT_FOR_OTHERS = Duration.ofSeconds(10);
 
     private static final long BATCH_BYTES = 4L << 20;
 
     private final PartitionQueue store;
-    private final Surroundings surroundings;
+    private final Context context;
     private final Counters counters;
     private final TaskLoop loop;
     private final Set<Consumer> consumers = new LinkedHashSet<>();
@@ -73,13 +71,13 @@ final class Dispatcher {
     private MessageQueueSettings settings;
     private boolean polling;
     private boolean paused;
-    /** Looks for what is not acknowledged in time; null while there is none. */
+    /** The timer for {@code ack_timeout}; null while nothing is in flight. */
     private @Nullable Future<?> watch;
 
     private Runnable answered = () -> {};
     private Future<?> timer = CompletableFuture.completedFuture(null);
 
-    /** What a dispatcher counts, from the start of the process on. Any thread may read. */
+    /** Counted from the start of the process. Any thread may read them. */
     static final class Counters {
 
         final LongAdder delivered = new LongAdder();
@@ -88,8 +86,8 @@ final class Dispatcher {
         final AtomicInteger inflight = new AtomicInteger();
     }
 
-    /** Threads, clocks and chance, and who keeps what is given up, and runs the task when it has it. */
-    record Surroundings(
+    /** The loop, clock and random source, and the dead-letter store, which runs a callback once a dead letter is durable. */
+    record Context(
             TaskLoop loop,
             InstantSource wallClock,
             RandomGenerator random,
@@ -97,21 +95,21 @@ final class Dispatcher {
             String queueId,
             SentMark sent) {}
 
-    Dispatcher(MessageQueueSettings settings, PartitionQueue store, Surroundings surroundings, Counters counters) {
+    Dispatcher(MessageQueueSettings settings, PartitionQueue store, Context context, Counters counters) {
         this.settings = settings;
         this.store = store;
-        this.surroundings = surroundings;
+        this.context = context;
         this.counters = counters;
-        loop = surroundings.loop();
-        ready = new ReadyConsumers(settings, surroundings.random());
+        loop = context.loop();
+        ready = new ReadyConsumers(settings, context.random());
     }
 
-    /** Follows new settings from the next message on. */
+    /** Applies new settings from the next message on. */
     void reconfigure(MessageQueueSettings next) {
         settings = next;
         ready.reconfigure(next, consumers);
         if (watch != null) {
-            // It may be for a longer time than is allowed now.
+            // The new timeout may be shorter.
             watch.cancel(false);
             watch = null;
         }
@@ -125,7 +123,7 @@ final class Dispatcher {
         roomMayBe(consumer);
     }
 
-    /** What the consumer has not answered goes to others. */
+    /** Its messages in flight are redelivered to others. */
     void detach(Consumer consumer) {
         if (!consumers.remove(consumer)) {
             return;
@@ -139,7 +137,7 @@ final class Dispatcher {
             if (oldest != null && offset.equals(oldest.getKey())) {
                 lost(consumer, offset, attempt);
             } else {
-                // Nothing says that this attempt has failed.
+                // A prefetched message has not failed.
                 history.remember(
                         Entry.dueToAnyone(offset, attempt, history.of(offset, 0).failures()));
                 store.release(offset);
@@ -149,10 +147,13 @@ final class Dispatcher {
         replenish();
     }
 
-    /** A consumer may have ended by it. The first time it keeps its place; later it holds up nothing. */
+    /**
+     * The message may have crashed its consumer. It keeps its position the first time, and is delayed afterwards so that it blocks no
+     * others.
+     */
     private void lost(Consumer consumer, long offset, int attempt) {
         Entry failed = failed(consumer, offset, attempt);
-        if (givenUp(failed, consumer.clientId() + " disconnected without acknowledging it")) {
+        if (deadLetterIfExhausted(failed, consumer.clientId() + " disconnected without acknowledging it")) {
             return;
         }
         Failures failures = failed.failures();
@@ -169,7 +170,7 @@ final class Dispatcher {
     private Entry failed(Consumer consumer, long offset, int attempt) {
         Entry before = history.of(offset, 0);
         int waits = before.failures().waits();
-        boolean waitedForOthers = waits > 0 && backOff(waits - 1) >= PATIENCE_WITH_OTHERS.toNanos();
+        boolean waitedForOthers = waits > 0 && backOff(waits - 1) >= MAX_WAIT_FOR_OTHERS.toNanos();
         List<Consumer> others = waitedForOthers
                 ? List.of()
                 : consumers.stream()
@@ -191,9 +192,9 @@ final class Dispatcher {
         roomMayBe(consumer);
     }
 
-    /** One consumer does not take it: others may, and later anyone. */
+    /** Offers the message to the other consumers, and later to all again. */
     private void refused(Consumer consumer, Entry known, String why) {
-        if (givenUp(known, consumer.clientId() + " " + why)) {
+        if (deadLetterIfExhausted(known, consumer.clientId() + " " + why)) {
             return;
         }
         long until = loop.nanoTime() + backOff(known.failures().waits());
@@ -208,13 +209,13 @@ final class Dispatcher {
 
     private long backOff(int waits) {
         long interval = settings.redispatchInterval().toNanos();
-        long longest = LONGEST_BACK_OFF.toNanos();
+        long longest = MAX_BACK_OFF.toNanos();
         return interval >= longest ? interval : Math.min(longest, interval << Math.min(waits, 20));
     }
 
     /**
-     * Has others get what was not acknowledged within {@code ack_timeout}, and looks again when the next may be due. Of what a
-     * consumer has, only the oldest counts as failed: it may not have begun with the others.
+     * Redelivers messages that exceeded {@code ack_timeout}, and schedules the next check. Only a consumer's oldest message counts as
+     * failed, because it may not have started on the others.
      */
     private void expire() {
         long timeout = settings.ackTimeout().toNanos();
@@ -257,21 +258,19 @@ final class Dispatcher {
         roomMayBe(consumer);
     }
 
-    /** Hands nothing out any more; tells when all that was sent is answered. */
+    /** Stops dispatching, and runs the callback once no message is in flight. */
     void pause(Runnable whenAnswered) {
         answered = whenAnswered;
         paused = true;
         tellIfAnswered();
     }
 
-    /** Hands out again. */
     void resume() {
         paused = false;
         answered = () -> {};
         replenish();
     }
 
-    /** Who consumes, and what each has. */
     List<ConsumerView> consumers() {
         return consumers.stream()
                 .map(consumer -> consumer.view(loop.nanoTime()))
@@ -307,7 +306,7 @@ final class Dispatcher {
 
     private void arrived(List<StoredMessage> batch) {
         polling = false;
-        surroundings.sent().reach(batch, surroundings.wallClock().millis());
+        context.sent().reach(batch, context.wallClock().millis());
         batch.forEach(this::dispatch);
         replenish();
     }
@@ -315,16 +314,16 @@ final class Dispatcher {
     private void dispatch(StoredMessage stored) {
         long offset = stored.offset();
         // What was delivered before a restart counts as delivered once.
-        Entry before = history.of(offset, surroundings.sent().isBefore(stored) ? 1 : 0);
+        Entry before = history.of(offset, context.sent().isBefore(stored) ? 1 : 0);
         if (paused) {
             store.release(offset);
             return;
         }
-        if (givenUp(before, "max_deliveries was lowered")) {
+        if (deadLetterIfExhausted(before, "max_deliveries was lowered")) {
             return;
         }
         Optional<BridgeMessage> message =
-                stored.message().unexpired(surroundings.wallClock().millis());
+                stored.message().unexpired(context.wallClock().millis());
         if (message.isEmpty()) {
             end(offset, Settlement.dropped(DropReason.EXPIRED));
             return;
@@ -332,7 +331,7 @@ final class Dispatcher {
         offer(before, message.get());
     }
 
-    /** Offers a message to one after another; where nobody takes it, it is held back, or waits for room on disk. */
+    /** Offers a message to each consumer in turn. If none takes it, it is delayed, or stays on disk until one has room. */
     private void offer(Entry known, BridgeMessage message) {
         Entry before = known;
         long offset = before.offset();
@@ -348,7 +347,7 @@ final class Dispatcher {
                 }
                 case NO_ROOM -> ready.update(consumer);
                 case TOO_LARGE -> {
-                    // It is no attempt, and who has rejected it is asked again no later than without it.
+                    // This is no attempt, and must not postpone the retry for consumers that rejected it.
                     long wait = Math.max(
                             UNREADABLE_WAIT.toNanos(),
                             settings.redispatchInterval().toNanos());
@@ -369,7 +368,7 @@ final class Dispatcher {
         return consumer.offer(
                 new Delivery(
                         offset,
-                        surroundings.queueId() + "-" + surroundings.sent().messageId(offset, message),
+                        context.queueId() + "-" + context.sent().messageId(offset, message),
                         settings.topicForm(),
                         message,
                         attempt,
@@ -378,7 +377,7 @@ final class Dispatcher {
                 () -> loop.execute(() -> ready(consumer)));
     }
 
-    /** Keeps a message from those who rejected it, or cannot read it, until somebody else has room, or for the interval. */
+    /** Withholds a message from the excluded consumers until another has room or the delay passes. */
     private void hold(Entry before) {
         history.hold(before);
         wakeWhenDue();
@@ -395,17 +394,17 @@ final class Dispatcher {
         replenish();
     }
 
-    /** Makes a message a dead letter if it has failed too often; it stays handed out until it is kept there. */
-    private boolean givenUp(Entry message, String why) {
+    /** Dead-letters a message that has failed too often. It is settled only once the dead letter is durable. */
+    private boolean deadLetterIfExhausted(Entry message, String why) {
         int failures = message.failures().count();
         if (settings.maxDeliveries() < 0 || failures < settings.maxDeliveries()) {
             return false;
         }
         long offset = message.offset();
-        long now = surroundings.wallClock().millis();
+        long now = context.wallClock().millis();
         store.fetch(
                 offset,
-                found -> found.forEach(stored -> surroundings
+                found -> found.forEach(stored -> context
                         .deadLetters()
                         .accept(
                                 new DeadLetter(stored.message(), DropReason.MAX_DELIVERIES, failures, why, now),

@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Which of several instances has which message queue, and what they say. Any thread may ask; nothing here waits for them. */
+/** The owners of message queues in a cluster, and requests to them. Thread-safe and non-blocking. */
 public interface Instances {
 
-    /** Who has the queue of a name, whether there is one or not. */
+    /** The owner of a queue name, whether or not the queue exists. */
     enum Owner {
         THIS,
         ANOTHER,
@@ -24,8 +24,8 @@ public interface Instances {
     }
 
     /**
-     * Who of several is to have the queue of a name: the one whose address gives the highest hash together with it. So nobody has to be
-     * asked or elected, and another list moves only the queues that it has to.
+     * Rendezvous hashing: the owner is the instance whose address has the highest hash with the name. That needs no election, and a
+     * changed peer list moves as few queues as possible.
      */
     static ServerAddress owner(String queue, List<ServerAddress> instances) {
         return Collections.max(
@@ -38,7 +38,7 @@ public interface Instances {
     /** The same answer at all instances that have the same list. */
     Owner ownerOf(String queue);
 
-    /** Whether queues have owners at all; else each instance has a share of what is published. */
+    /** Whether queues have owners; otherwise each instance has a share of the messages. */
     boolean haveOwners();
 
     /** Whether all instances have one registry, and queues move between them with their data. */
@@ -51,16 +51,16 @@ public interface Instances {
         return ownerOf(queue) == Owner.ANOTHER;
     }
 
-    /** Where else there may be messages of a queue: at its owner, and where it was before. */
+    /** The peers that may hold messages of a queue: its owner and its former owners. */
     List<Entrance> entrances(String queue);
 
     /** Whether another instance has queues. */
     boolean haveQueues();
 
-    /** Has a task run each time that one of these answers may have changed; it must only hand over. */
+    /** Registers a non-blocking listener for changes of these answers. */
     void whenChanged(Runnable task);
 
-    /** Has the owner make a queue where there is none of its name; whether it is there, and misses nothing from now on. */
+    /** Asks the owner to create a queue if it is missing. Yields whether it exists and is subscribed. */
     CompletableFuture<Boolean> make(MessageQueueSettings settings);
 
     /** Appends messages in order at the queue's owner, keeping their arrival times. Yields whether all are durable. */
@@ -77,26 +77,25 @@ public interface Instances {
     /** Sends dead letters to the queue's owner. Yields for each whether it was accepted, or fails if the batch must be retried. */
     CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters);
 
-    /** Puts a request to the owner of a queue; fails, with the reason in words, where that does not answer. */
+    /** Sends a request to the queue's owner; fails with a readable cause if it does not respond. */
     CompletableFuture<Answer> ask(String queue, Request request);
 
-    /** Puts a request to all other instances, by address; each fails as above. */
+    /** Sends a request to all peers, and returns the responses by address. */
     Map<String, CompletableFuture<Answer>> askOthers(Request request);
 
-    /** Puts a request to all that may have messages of a queue and are not its owner; each fails as above. */
+    /** Sends a request to the former owners that may still hold messages of a queue. */
     List<CompletableFuture<Answer>> askFormer(String queue, Request request);
 
     /**
      * A request to the REST API.
      *
-     * @param path with its parameters, as on the wire
-     * @param contentType of the body; null for none
-     * @param user who has asked this instance
-     * @param roles that he has here
+     * @param path with its encoded query
+     * @param contentType of the body; null without one
+     * @param user the authenticated caller
+     * @param roles the caller's roles
      */
     record Request(
             String method, String path, @Nullable String contentType, byte[] body, String user, List<String> roles) {}
 
-    /** What was answered. */
     record Answer(int status, String contentType, byte[] body) {}
 }

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue that is to exist, running or not. Its counters stay over restarts, and its subscriptions wait for it meanwhile. It is
- * not started before the registry names it on disk: nobody would find its messages after a restart.
+ * A defined queue, running or not. Its counters survive rebuilds, and its subscriptions wait for it meanwhile. It does not start before
+ * its registry entry is durable, because its messages could not be found after a restart.
  */
 final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
@@ -91,14 +91,14 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         return context.stores().ownership();
     }
 
-    /** What it has given up; null while it does not run. */
+    /** Null unless it is running. */
     @Nullable
     DeadLetters deadLetters() {
         MessageQueue running = running();
         return running == null ? null : running.deadLetters();
     }
 
-    /** Whether this instance has it, or something that is left of it. */
+    /** Whether this instance owns it, or still holds some of its data. */
     boolean isHere() {
         if (ownership().isShared()) {
             // Every instance reports a queue that has no owner.
@@ -173,11 +173,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         return context.stores().open(definition, partitionSettings(null), counters, !counted);
     }
 
-    /**
-     * How it keeps its messages.
-     *
-     * @param evictionHandler gets what limits give up where that is kept; null while it is opened: they wait for it then
-     */
+    /** @param evictionHandler dead-letters the messages that limits evict; null while opening, which suspends those limits */
     PartitionSettings partitionSettings(@Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
         MessageQueueSettings settings = definition.settings();
         boolean kept = settings.deadLetterLimits();
@@ -213,7 +209,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         return "queue " + name();
     }
 
-    /** The queue as of now; any thread may ask. */
+    /** Thread-safe. */
     QueueView view() {
         MessageQueue running = running();
         PartitionSnapshot stored = running == null ? PartitionSnapshot.empty(null, false) : running.stored();
@@ -244,7 +240,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                 isPaused());
     }
 
-    /** The worst of what is wrong. */
+    /** The most serious problem. */
     private @Nullable String problem(PartitionSnapshot stored, IngressState session, int silent) {
         return Stream.of(
                         isOwned()

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * All message queues of this instance, to be looked at and changed. Any thread may call; reading never blocks, a change is
- * on disk and in force when its method returns, and one that cannot be made throws a {@link QueueRefusedException}.
+ * The message queues of this instance. Thread-safe. Reads never block. A change is durable and applied when its method returns, or throws
+ * {@link QueueRefusedException}.
  */
 public interface MessageQueues {
 
@@ -22,16 +22,16 @@ public interface MessageQueues {
 
     QueueView create(MessageQueueSettings settings);
 
-    /** Changes a queue; name, filter and last-value flag must be what they are. */
+    /** Changes a queue. Its name, filter and type cannot change. */
     QueueView update(MessageQueueSettings settings);
 
-    /** Gives a queue another name; who subscribes to the former one gets its messages until another queue has that. */
+    /** Renames a queue. Subscribers of the former name keep receiving its messages until another queue has that name. */
     QueueView rename(String name, String to);
 
     /** Deletes a queue with its messages; its subscriptions wait for the name to exist again. */
     void delete(String name);
 
-    /** Stops handing out the messages of a queue, or goes on; they go on being stored. Lasts until the end of the process. */
+    /** Pauses or resumes delivery, until the process ends. Messages are still stored. */
     void pause(String name, boolean paused);
 
     /** Appends messages in order with their arrival times, and returns when they are durable. */
@@ -40,25 +40,24 @@ public interface MessageQueues {
     /** Stores dead letters from another instance durably. Returns for each whether it was accepted. */
     List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters);
 
-    /** The messages of a queue; fails where it does not run. */
+    /** The stored messages of a queue; fails if it is not running. */
     QueueContents kept(String name);
 
-    /** Who consumes a queue. */
     List<ConsumerView> consumers(String name);
 
-    /** Whether messages of some queue are still being opened, which takes minutes where they are many. */
+    /** Whether any queue is still opening, which takes minutes for a large backlog. */
     boolean areOpening();
 
     /** Whether message queues are on: by {@code enable}, where {@code auto} means that there is a queue. */
     boolean isOn();
 
-    /** Has a task run each time that {@link #isOn} may have changed, on the thread that makes changes: it must not block. */
+    /** Registers a non-blocking listener for changes of {@link #isOn}. It runs on the manager's thread. */
     void whenChanged(Runnable task);
 
-    /** What is wrong beside single queues, for an operator: those of {@link QueueRegistry#problems}. */
+    /** The problems that concern no single queue; see {@link QueueRegistry#problems}. */
     List<String> problems();
 
-    /** The options in force. */
+    /** The active options. */
     MessageQueuesSettings.Options options();
 
     void options(MessageQueuesSettings.Options options);

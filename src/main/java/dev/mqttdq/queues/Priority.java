@@ -9,12 +9,12 @@ import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** How much a queue prefers a message: from 0 to 9; 0 too where the expression gives no such number. */
+/** A message's priority from 0 to 9; 0 if the expression yields no such number. */
 record Priority(KeyExpression expression, Publisher publisher) implements ToIntFunction<BridgeMessage> {
 
     private static final Pattern DIGIT = Pattern.compile("[0-9]");
 
-    /** That of a queue; null where it prefers none. */
+    /** Null if the queue has no priorities. */
     static @Nullable Priority of(MessageQueueSettings settings, Publisher publisher) {
         KeyExpression expression = settings.priorityExpression();
         return expression == null ? null : new Priority(expression, publisher);

@@ -6,7 +6,7 @@ import dev.mqttdq.mqtt.Network;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
-/** What all queues of this instance are made with. */
+/** The dependencies that all queues of this instance share. */
 record QueueContext(
         QueueRegistry registry,
         QueueStores stores,

@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts what the local broker sends into a queue's store, under its key where the queue is a last-value queue. A message whose
- * key cannot be found is not stored, but counted. Any thread may call.
+ * Appends received messages to a queue's store, with their key for a last-value queue. A message without a key is counted and not stored.
+ * Thread-safe.
  */
 final class QueueIntake {
 
@@ -26,7 +26,7 @@ final class QueueIntake {
 
     private record KeyRule(@Nullable KeyExpression expression, Publisher publisher) {}
 
-    /** @param idPrefix what the ids of messages begin with: another one in each process */
+    /** @param idPrefix the prefix of message IDs, which differs in each process */
     QueueIntake(
             MessageQueueSettings settings,
             Publisher publisher,
@@ -43,12 +43,12 @@ final class QueueIntake {
         return new KeyRule(settings.keyExpression(), publisher);
     }
 
-    /** From the next message on, keys are found so. */
+    /** Applies from the next message on. */
     void reconfigure(MessageQueueSettings settings, Publisher publisher) {
         rule = rule(settings, publisher);
     }
 
-    /** Returns whether the message goes to the disk, as the listener then learns. */
+    /** Returns whether the message is being stored; the listener gets the result. */
     boolean take(BridgeMessage message, AppendListener listener) {
         KeyRule now = rule;
         try {

@@ -78,7 +78,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         configurations.addListener(this);
         instances.whenChanged(() -> {
             context.subscriptions().follow();
-            execute(this::settle);
+            execute(this::reconcileAll);
         });
     }
 
@@ -88,7 +88,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         List<ManagedQueue> former = all().values().stream()
                 .filter(queue -> queue.definition().id().equals(definition.id()))
                 .toList();
-        atOnce(former, ManagedQueue::quiesce);
+        inParallel(former, ManagedQueue::quiesce);
         end(former);
         former.forEach(queue -> {
             if (queue.isPaused() && !added.isPaused()) {
@@ -101,7 +101,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public void reconcile() {
-        settle();
+        reconcileAll();
     }
 
     @Override
@@ -138,7 +138,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         CommonQueueSettings environment = CommonQueueSettings.of(now);
         definitions.configure(now.queues());
         if (!environment.equals(CommonQueueSettings.of(before))) {
-            atOnce(all().values(), queue -> queue.renewSession(environment));
+            inParallel(all().values(), queue -> queue.renewSession(environment));
         }
     }
 
@@ -270,7 +270,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     public void options(Options wanted) {
         change(() -> {
             registry.atomically(() -> registry.options(wanted));
-            settle();
+            reconcileAll();
         });
     }
 
@@ -340,7 +340,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     @EventListener(ContextClosedEvent.class)
     void quiesce() {
         CompletableFuture<?> answered = context.subscriptions().quiesce();
-        rest(ManagedQueue::quiesce);
+        quiesceAll(ManagedQueue::quiesce);
         context.network().platform().waiter().awaitAll(List.of(answered), MessageQueue.ANSWER_GRACE);
     }
 

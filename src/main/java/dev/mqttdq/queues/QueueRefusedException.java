@@ -1,6 +1,6 @@
 package dev.mqttdq.queues;
 
-/** A queue cannot be made, changed or deleted as asked; the message tells why, for the one who asked. */
+/** A request to create, change or delete a queue is refused. The message is meant for the caller. */
 public final class QueueRefusedException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -10,10 +10,10 @@ public final class QueueRefusedException extends RuntimeException {
         NOT_FOUND,
         ALREADY_EXISTS,
         MAX_QUEUE_COUNT_REACHED,
-        /** It must not be so: declared by the configuration, last-value flag changed, switched off with queues present. */
+        /** The queue is declared in the configuration, its type would change, or queues would be disabled while some exist. */
         BAD_REQUEST,
         NOT_ENABLED,
-        /** Message queues have not started or do not answer in time. */
+        /** Message queues have not started, or the request has timed out. */
         NOT_READY
     }
 

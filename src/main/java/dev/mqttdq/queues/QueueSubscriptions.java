@@ -6,63 +6,61 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Where subscriptions of clients and queues find each other. Any thread may ask; nothing here blocks. */
+/** Attaches the subscriptions of clients to queues. Thread-safe and non-blocking. */
 public interface QueueSubscriptions {
 
     /**
-     * Makes the queue that a subscription names, if it is missing and auto-create is on.
+     * Creates the queue that a subscription names, if it is missing and auto-create is on.
      *
-     * @param topic names a filter that the client may also subscribe to by the rules
-     * @return done when the queue gets everything that is published, at the latest after some seconds; at once where nothing is
-     *     made
+     * @param topic has a filter that the ACL allows the client to subscribe to
+     * @return completes when the queue has subscribed or after a timeout, and at once if nothing is created
      */
     CompletableFuture<?> make(QueueTopic topic);
 
     /**
-     * Attaches a subscription: at once where the queue exists and has the filter that the topic names, else as soon as that
-     * is so. It stays while the queue is deleted and made again. Messages may arrive before this returns.
+     * Attaches a subscription as soon as its queue exists with the filter that the topic names. It survives the deletion and recreation
+     * of the queue. Messages may arrive before this returns.
      *
-     * @return to be run when the client has unsubscribed or is gone: what it has not acknowledged goes to others at once
+     * @return to be run on unsubscribe or disconnect, which redelivers its messages in flight to others
      */
     Runnable subscribe(QueueTopic topic, Subscriber subscriber);
 
     /**
-     * One subscription of a connected client, as a queue sees it. Called on the queue's loop; must not block. May be called
-     * once or twice more after its end, and then refuses.
+     * One subscription of a connected client. It is called on the queue's loop and must not block. A few calls may follow its end, which
+     * it refuses.
      */
     interface Subscriber {
 
         /** The client's id, for logs. */
         String clientId();
 
-        /** What it takes, so that other instances may know it; null where it gets only what this instance has. */
+        /** Its limits, for relaying from peers; null if it receives only this instance's messages. */
         default @Nullable Capacity capacity() {
             return null;
         }
 
         /**
-         * Takes a message and sends it, or tells why not.
+         * Sends a message, or returns why it cannot.
          *
-         * @param roomAgain to be run once there is room again, where there was none; from any thread, without blocking
+         * @param roomAgain to be run from any thread when there is room after {@code NO_ROOM}; does not block
          */
         Answer offer(Delivery delivery, Runnable roomAgain);
     }
 
-    /** What a client takes: unacknowledged messages, and the bytes of a packet. */
+    /** A client's maximum messages in flight and maximum packet size. */
     record Capacity(int window, long packetSize) {}
 
     /**
-     * A message on its way to a subscriber. What the client has not answered when its subscription ends goes to others.
+     * A message for a subscriber. It is redelivered to others if the subscription ends before the client responds.
      *
      * @param offset the message's number in its queue
-     * @param id the same whenever it is delivered, and no other message's; null where another instance has made the message
-     *     ready, with all properties
-     * @param form which topic it is to have
-     * @param message as it was published, except that its Message Expiry Interval is what is left of it
-     * @param attempt 1 for the first time it is delivered to anybody
-     * @param answer told what the client says: true for PUBACK with reason code 0 or 16, which consumes the message, false for
-     *     any other, after which it is offered to another subscriber. From any thread, without blocking; ignored where the
-     *     message is not the client's any more. It does not keep the message in memory.
+     * @param id unique, and the same in each redelivery; null if a peer has already added all properties
+     * @param form selects the topic of the delivery
+     * @param message as published, but with the remaining Message Expiry Interval
+     * @param attempt 1 for the first delivery to any consumer
+     * @param answer gets true for a PUBACK with reason code 0 or 16, which consumes the message, and false for any other, which offers it
+     *     to another subscriber. Thread-safe and non-blocking; ignored once the message is no longer this client's. It does not retain
+     *     the message.
      */
     record Delivery(
             long offset,
@@ -72,13 +70,12 @@ public interface QueueSubscriptions {
             int attempt,
             Consumer<Boolean> answer) {}
 
-    /** What became of a message that was offered. */
+    /** The outcome of an offer. */
     enum Answer {
-        /** It is on its way. */
         SENT,
-        /** The client's Receive Maximum is reached over all its subscriptions, or its socket takes no more just now. */
+        /** The client's Receive Maximum is reached across its subscriptions, or its socket is not writable. */
         NO_ROOM,
-        /** The client reads no packet of that size, and must not be sent it (MQTT 5.0 section 3.1.2.11.4). */
+        /** It exceeds the client's Maximum Packet Size (MQTT 5.0 section 3.1.2.11.4). */
         TOO_LARGE
     }
 }

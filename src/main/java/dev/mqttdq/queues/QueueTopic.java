@@ -9,14 +9,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client subscribes to: {@code $queue/<name>}, {@code $queue/<name>/<filter>}, {@code $share/<name>/<filter>}, or the
- * deprecated {@code $q/<filter>}, which means the queue {@code /<filter>}.
+ * What a client subscribes to: {@code $queue/<name>}, {@code $queue/<name>/<filter>}, {@code $share/<name>/<filter>}, or the deprecated
+ * {@code $q/<filter>}, which means the queue {@code /<filter>}.
  *
  * @param topic the whole topic filter of the SUBSCRIBE
- * @param name the queue's name
- * @param filter the filter that the queue must have; null where any will do
- * @param shared whether it is written as a shared subscription, by whose filter clients know the messages: it may take more than the
- *     queue's filter then
+ * @param filter the filter that the queue must have; null for any
+ * @param shared whether it has the form of a shared subscription. Clients dispatch by its filter, which may be wider than the queue's.
  */
 public record QueueTopic(
         String topic, String name, @Nullable TopicFilter filter, boolean shared) {
@@ -24,7 +22,7 @@ public record QueueTopic(
     private static final Pattern FORMS =
             Pattern.compile("\\$queue/([^/]*)(?:/(.*))?|\\$q/(.*)|\\$share/([^/]*)/(.*)", Pattern.DOTALL);
 
-    /** The parts of a topic; empty where it is none of these forms or the name or filter in it is invalid. */
+    /** Empty if the topic has none of these forms, or an invalid name or filter. */
     public static Optional<QueueTopic> parse(String topic) {
         Matcher parts = FORMS.matcher(topic);
         if (!parts.matches()) {
@@ -40,19 +38,19 @@ public record QueueTopic(
         return Optional.of(new QueueTopic(topic, name, filter == null ? null : new TopicFilter(filter), shared));
     }
 
-    /** The topic that the rules are asked about. */
+    /** The topic to check against the ACL. */
     public String ruled() {
         return shared ? "$queue/" + name : topic;
     }
 
-    /** Whether a queue of this filter is the one that is meant. */
+    /** Whether a queue with this filter satisfies the subscription. */
     boolean fits(TopicFilter queue) {
         return filter == null
                 || filter.equals(queue)
                 || shared && new FilterLevels(filter.value()).covers(new FilterLevels(queue.value()));
     }
 
-    /** What a message that was published to this topic is to have for one, so that it matches this subscription. */
+    /** The delivery topic that matches this subscription, for a message with this original topic. */
     public String matching(String original) {
         if (shared) {
             return original;

@@ -10,26 +10,25 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The consumers that have room, who was served the longest ago first. Belongs to the queue's loop. */
+/** The consumers that have room, least recently served first. Confined to the queue's loop. */
 final class ReadyConsumers {
 
     private final Set<Consumer> withRoom = new LinkedHashSet<>();
     private final RandomGenerator random;
     private MessageQueueSettings settings;
 
-    /** @param settings say who gets the next message, and how many a consumer may have not answered */
+    /** @param settings supply the dispatch strategy and the in-flight limit */
     ReadyConsumers(MessageQueueSettings settings, RandomGenerator random) {
         this.settings = settings;
         this.random = random;
     }
 
-    /** Another rule, for all of them. */
     void reconfigure(MessageQueueSettings next, Collection<Consumer> consumers) {
         settings = next;
         consumers.forEach(this::update);
     }
 
-    /** Notes whether it has room; its turn stays. */
+    /** Updates whether it has room, without changing its position. */
     void update(Consumer consumer) {
         if (room(consumer) > 0) {
             withRoom.add(consumer);
@@ -38,7 +37,7 @@ final class ReadyConsumers {
         }
     }
 
-    /** Its next turn comes after those of all others. */
+    /** Moves it to the end. */
     void served(Consumer consumer) {
         withRoom.remove(consumer);
         update(consumer);
@@ -48,12 +47,12 @@ final class ReadyConsumers {
         withRoom.remove(consumer);
     }
 
-    /** Whether anybody but these has room. */
+    /** Whether any consumer except these has room. */
     boolean hasRoom(Set<Consumer> except) {
         return except.isEmpty() ? !withRoom.isEmpty() : withRoom.stream().anyMatch(Predicate.not(except::contains));
     }
 
-    /** Whose turn it is, of all but these; null where none of them has room. */
+    /** The next consumer except these; null if none has room. */
     @Nullable
     Consumer next(Set<Consumer> except) {
         Collection<Consumer> candidates = except.isEmpty()
@@ -77,7 +76,7 @@ final class ReadyConsumers {
         return consumer.room(settings.consumerMaxInflight());
     }
 
-    /** How many messages all of them may get, counted no further than a limit. */
+    /** The total free capacity, up to a limit. */
     int room(int limit) {
         long room = 0;
         for (Consumer consumer : withRoom) {

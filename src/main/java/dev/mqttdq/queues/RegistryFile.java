@@ -60,7 +60,7 @@ final class RegistryFile {
         this.key = key;
     }
 
-    /** Queues by name, and the options where they are not those of the configuration. */
+    /** The queues by name, and the options if they override the configuration. */
     record Content(
             SortedMap<String, QueueDefinition> queues,
             @Nullable Options options) {
@@ -69,11 +69,11 @@ final class RegistryFile {
     }
 
     /**
-     * Reads what can be read; a file with any damage is moved aside first, so that nothing of it is overwritten.
+     * Reads all intact entries. A corrupt file is moved aside first, so that it is not overwritten.
      *
-     * @param configured what stored options are based on
-     * @param damages gets what could not be read, and where the whole file was put; null to fail instead
-     * @throws StorageException if the disk fails, or a later version of the service has written the file
+     * @param configured the base of the stored options
+     * @param damages collects what was unreadable and where the file was moved; null to fail instead
+     * @throws StorageException if the disk fails or the file has a newer format
      */
     Content read(MessageQueuesSettings configured, @Nullable List<String> damages) {
         long latest = catalog.revision(key);
@@ -130,7 +130,7 @@ final class RegistryFile {
         return Map.of();
     }
 
-    /** The fields of an object of JSON, whose names are always text; none where it is something else. */
+    /** The fields of a JSON object; empty for any other value. */
     @SuppressWarnings("unchecked")
     private static Map<String, Object> fields(@Nullable Object json) {
         return json instanceof Map<?, ?> ? (Map<String, Object>) json : new LinkedHashMap<>();
@@ -172,7 +172,7 @@ final class RegistryFile {
         return catalog.locate(aside);
     }
 
-    /** Replaces the content; it is on disk when this returns. Where the disk fails the old content stands. */
+    /** Replaces the content durably, or leaves the old one on failure. */
     void write(Content content) {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put("version", VERSION);

@@ -36,13 +36,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * Gets one consumer of this instance the messages that another instance has: subscribes there as the consumer has here, over a
- * connection of its own with what the consumer takes. So it is a consumer like any other there, and all that a queue promises is
- * promised by that instance alone: each answer goes there, and the end of the consumer ends the connection.
+ * Relays a peer's messages to one local consumer, over a dedicated connection with that consumer's subscription and limits. The peer sees
+ * an ordinary consumer and alone provides the queue's guarantees: each acknowledgement is forwarded, and the connection closes with the
+ * consumer.
  *
- * <p>What has come and finds no room at the consumer waits here, as if it were on the wire; it is no more than the
- * consumer's window, and little in bytes. When the connection ends it is forgotten, for the other instance has it. Belongs to its
- * loop, which is on the connection's thread.
+ * <p>Messages for which the consumer has no room are buffered, bounded by its window and in bytes. They are discarded on a disconnect,
+ * because the peer still has them. Confined to its loop, which runs on the connection's thread.
  */
 final class Relay implements SessionListener<SubscribingConnection>, MessageListener {
 
@@ -59,14 +58,12 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
     private int unanswered;
     private boolean ending;
 
-    /** What a consumer wants. */
+    /** A consumer's subscription and limits. */
     record Wish(QueueTopic topic, Subscriber consumer, Capacity capacity) {}
 
     private record Waiting(SubscribingConnection from, int packetId, BridgeMessage message) {}
 
-    /**
-     * Begins to connect, with a user name that nobody else has there; changes of all connections there go into one log.
-     */
+    /** Connects with a user name that is unique at the peer. All connections to one peer share a connection log. */
     Relay(
             Entrance entrance,
             String username,
@@ -117,7 +114,7 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
         loop.execute(session::start);
     }
 
-    /** The other instance gives what is not answered to others. */
+    /** The peer redelivers unacknowledged messages to others. */
     void end() {
         loop.execute(() -> {
             session.stop();
@@ -126,7 +123,7 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
         loop.close();
     }
 
-    /** Takes no more; done when the consumer has answered what it has. */
+    /** Stops relaying, and completes when the consumer has no message in flight. */
     CompletableFuture<Void> quiesce() {
         held.shut();
         loop.execute(() -> {

@@ -14,10 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far a queue has handed out its messages of each priority, and when last, in the catalog. What has not ended when the
- * queue is opened and lies before the mark may have been delivered already, unless it was held back longer, and is delivered as a
- * repetition. It is not forced to the device: a crash of the process takes nothing of it, a failure of power perhaps the last
- * seconds. Belongs to the queue's loop.
+ * Records in the catalog how far a queue has dispatched each priority, and when. After a restart, an unsettled message before the mark is
+ * flagged as a redelivery, unless it was delayed beyond that time. The mark is not fsynced: it survives a crash of the process, but a
+ * power failure may lose the last seconds. Confined to the queue's loop.
  */
 final class SentMark {
 
@@ -74,7 +73,6 @@ final class SentMark {
                 : offset + "-" + Long.toString(message.arrivedAtMillis(), Character.MAX_RADIX);
     }
 
-    /** Messages have other priorities from now on. */
     void prefer(@Nullable ToIntFunction<BridgeMessage> other) {
         if (!Objects.equals(other, priority)) {
             priority = other;
@@ -86,14 +84,14 @@ final class SentMark {
         return priority == null ? 0 : priority.applyAsInt(message);
     }
 
-    /** Whether a message that has not ended may have been delivered by an earlier run. */
+    /** Whether an earlier run may have delivered this unsettled message. */
     boolean isBefore(StoredMessage stored) {
         BridgeMessage message = stored.message();
         return stored.offset() < found[priority(message)]
                 && message.heldUntilMillis() <= Math.max(message.arrivedAtMillis(), foundMillis);
     }
 
-    /** These may be delivered now. */
+    /** Advances the mark before a batch is dispatched. */
     void reach(List<StoredMessage> batch, long nowMillis) {
         for (StoredMessage stored : batch) {
             int its = priority(stored.message());
@@ -105,7 +103,7 @@ final class SentMark {
         try {
             catalog.write(key, bytes.array(), Catalog.Durability.BEST_EFFORT);
         } catch (StorageException e) {
-            // Messages are worth more than the mark.
+            // Delivery matters more than the mark.
             log.debug("Cannot write {}", key, e);
         }
     }

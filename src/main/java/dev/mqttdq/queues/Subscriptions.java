@@ -17,9 +17,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All subscriptions of clients and all running queues, by name; brings together what fits. A subscription whose queue is
- * missing, or has another filter than it names, waits here. It has a {@link Relay} to every other instance that may have messages
- * for it. Thread-safe; nothing blocks.
+ * Matches client subscriptions with running queues by name. A subscription waits if its queue is missing or has another filter. It has a
+ * {@link Relay} to each peer that may hold messages for it. Thread-safe and non-blocking.
  */
 final class Subscriptions {
 
@@ -29,7 +28,7 @@ final class Subscriptions {
     private final LongSupplier nanoTime;
     private final Map<String, Named> byName = new HashMap<>();
     private final Map<ServerAddress, ConnectionLog> logs = new HashMap<>();
-    /** How many relays there were, so that each has a name of its own. */
+    /** Numbers the relays, for unique user names. */
     private long relayed;
 
     /** @param node the name of this instance */
@@ -45,7 +44,7 @@ final class Subscriptions {
         private final Set<Subscription> subscriptions = new LinkedHashSet<>();
         private @Nullable MessageQueue queue;
 
-        /** Has a subscription get the messages of the queue, if that is the one that is meant. */
+        /** Attaches a subscription if the queue's filter fits. */
         void attach(Subscription subscription) {
             subscription.attach(fits(subscription) ? queue : null);
         }
@@ -54,7 +53,7 @@ final class Subscriptions {
             return queue != null && subscription.topic.fits(queue.topicFilter());
         }
 
-        /** Another queue runs under this name, or none. */
+        /** Sets or clears the queue that runs under this name. */
         void isOf(@Nullable MessageQueue other) {
             queue = other;
             subscriptions.forEach(this::attach);
@@ -65,7 +64,7 @@ final class Subscriptions {
         }
     }
 
-    /** Attaches a subscription, now or when its queue runs; what ends it. */
+    /** Attaches a subscription now or when its queue runs, and returns the action that ends it. */
     synchronized Runnable add(QueueTopic topic, Subscriber subscriber) {
         Subscription subscription = new Subscription(topic, subscriber);
         Named named = byName.computeIfAbsent(topic.name(), name -> new Named());
@@ -84,7 +83,7 @@ final class Subscriptions {
         });
     }
 
-    /** A queue runs under these names and no others; it gets the subscriptions to them, also from a queue that had them before. */
+    /** Sets all names of a queue, and takes over their subscriptions from any previous queue. */
     synchronized void serve(MessageQueue queue, Set<String> names) {
         names.forEach(name -> byName.computeIfAbsent(name, same -> new Named()));
         byName.forEach((name, named) -> {
@@ -95,12 +94,12 @@ final class Subscriptions {
         byName.values().removeIf(Named::isUnused);
     }
 
-    /** Other instances may have messages for it that had none before, or none any more. */
+    /** Updates the relays after a change of owners. */
     synchronized void follow() {
         all().forEach(Subscription::follow);
     }
 
-    /** Gets nothing more from other instances; done when consumers have answered what they have from there. */
+    /** Stops all relays, and completes when their messages in flight are acknowledged. */
     synchronized CompletableFuture<?> quiesce() {
         return CompletableFuture.allOf(all().flatMap(subscription -> subscription.relays.values().stream())
                 .map(Relay::quiesce)
@@ -117,7 +116,7 @@ final class Subscriptions {
         return named == null ? null : named.queue;
     }
 
-    /** How many name another filter than the running queue has. */
+    /** The number of subscriptions whose filter differs from the running queue's. */
     synchronized int silent(String name) {
         Named named = byName.get(name);
         return named == null || named.queue == null
@@ -140,7 +139,7 @@ final class Subscriptions {
             this.subscriber = subscriber;
         }
 
-        /** Gets the messages of this queue, and of no other of this instance. */
+        /** Replaces the local queue that it receives from. */
         void attach(@Nullable MessageQueue queue) {
             detach.run();
             detach = () -> {};
@@ -155,7 +154,7 @@ final class Subscriptions {
             relayFrom(subscriber.capacity() == null ? List.of() : instances.entrances(topic.name()));
         }
 
-        /** Gets messages from these other instances, and from no more of them. */
+        /** Replaces the peers that it receives from. */
         private void relayFrom(List<Entrance> wanted) {
             relays.forEach((entrance, relay) -> {
                 if (!wanted.contains(entrance)) {

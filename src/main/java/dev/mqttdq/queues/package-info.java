@@ -1,6 +1,6 @@
 /**
- * Message queues: named, durable, consumed by MQTT clients. A queue takes what matches its filter from the local broker,
- * keeps it on disk, and hands it to the subscriptions attached to it until one of them has acknowledged it.
+ * Named, durable message queues for MQTT consumers. A queue stores the local broker's messages that match its filter, and delivers each
+ * until a consumer acknowledges it.
  */
 @NullMarked
 package dev.mqttdq.queues;

@@ -14,7 +14,7 @@ final class BlockType extends BasicDataType<Block> {
         return OBJECT_BYTES + block.length();
     }
 
-    /** Blocks differ too much in size for the store to guess theirs from others. */
+    /** Block sizes vary too much for MVStore to estimate them. */
     @Override
     public boolean isMemoryEstimationAllowed() {
         return false;

@@ -185,7 +185,7 @@ public final class BridgeDirectories implements BridgeLogs {
         known = next;
     }
 
-    /** One directory may have several names. */
+    /** Resolves symbolic links, because one directory may have several names. */
     private static Path real(Path directory) {
         try {
             return directory.toRealPath();
@@ -198,7 +198,7 @@ public final class BridgeDirectories implements BridgeLogs {
         try {
             return new QueueLayout(directory, disk).exists();
         } catch (StorageException e) {
-            // There is something, whatever it is.
+            // An unreadable directory may hold a queue.
             return true;
         }
     }

@@ -5,35 +5,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which segments are worth rewriting, because little of them is left: less than an eighth; or less than a half, as long as
- * that holds for all segments together. So all files take no more than about twice what is left, and what is consumed in
- * order is hardly ever rewritten. Whatever is rewritten, less is written than is freed.
+ * Chooses the segments to compact: those with less than an eighth of live records, or less than half if that also holds for all segments
+ * together. The files therefore take at most about twice the live size, and a log that is consumed in order is rarely compacted. A
+ * compaction always frees more than it writes.
  *
- * <p>Segments that follow each other are taken together, so that what is left of many does not become as many small files.
+ * <p>Adjacent segments are merged, to avoid many small files.
  */
 final class CompactionPlan {
 
-    /** What a record takes beside its bytes where its neighbours are gone, at most. */
+    /** The maximum overhead of a record whose neighbours are settled. */
     private static final int RECORD_BYTES = 64;
-    /** What a file takes beside its records, at most. */
+    /** The maximum overhead of a file. */
     private static final int FILE_BYTES = 64 * 1024;
 
     private CompactionPlan() {}
 
     /**
-     * What is left of a segment, or of several that follow each other.
+     * The live records of one or more adjacent segments.
      *
      * @param from the first offset
-     * @param to the offset behind the last
+     * @param to the offset after the last
      */
     record Fill(long from, long to, Totals left) {
 
-        /** What all that is left takes without a file. */
+        /** The compacted size without the file overhead. */
         long rewrittenBytes() {
             return left.bytes() + left.messages() * RECORD_BYTES;
         }
 
-        /** What a file of all that is left takes. */
+        /** The size of the compacted file. */
         long rewrittenFileBytes() {
             return rewrittenBytes() + FILE_BYTES;
         }
@@ -42,12 +42,12 @@ final class CompactionPlan {
             return 2 * rewrittenBytes() < left.fileBytes();
         }
 
-        /** Whether less than a half is left. */
+        /** Whether less than half is live. */
         boolean isMostlyEmpty() {
             return 2 * rewrittenFileBytes() < left.fileBytes();
         }
 
-        /** Whether less than an eighth is left. */
+        /** Whether less than an eighth is live. */
         boolean isNearlyEmpty() {
             return 8 * rewrittenFileBytes() < left.fileBytes();
         }
@@ -58,11 +58,11 @@ final class CompactionPlan {
     }
 
     /**
-     * Chooses the segments whose rewriting frees most.
+     * Chooses the segments whose compaction frees the most space.
      *
-     * @param fills all segments that are not written to any more, in order
-     * @param mostBytes so much to rewrite at once, unless one segment alone is more
-     * @return null where none is worth it
+     * @param fills all sealed segments, in order
+     * @param mostBytes the most to write in one step, unless a single segment exceeds it
+     * @return null if no compaction is worthwhile
      */
     static @Nullable Fill choose(List<Fill> fills, long mostBytes) {
         if (fills.isEmpty()) {

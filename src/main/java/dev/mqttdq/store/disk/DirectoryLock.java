@@ -14,9 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a directory to one queue: against other processes by a lock of the operating system, inside this one by a set of
- * the directories in use. The set comes first, because closing a second channel to a file gives up the lock that the process
- * has on it through another. Unreliable on network file systems without locks.
+ * Gives one queue exclusive use of a directory: by a file lock against other processes, and by a set within this one. The set is checked
+ * first, because closing a second channel to a file releases the process's lock on it. Unreliable on network file systems without locks.
  */
 final class DirectoryLock implements AutoCloseable {
 
@@ -26,7 +25,7 @@ final class DirectoryLock implements AutoCloseable {
 
     private final Path directory;
     private final Set<Path> inUse;
-    /** The lock lives as long as this. */
+    /** Closing it releases the lock. */
     private final FileChannel channel;
 
     private DirectoryLock(Path directory, Set<Path> inUse, FileChannel channel) {
@@ -36,10 +35,10 @@ final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Takes the directory, which is made where it is missing.
+     * Locks the directory, and creates it if it is missing.
      *
-     * @param inUse the directories that this process has; thread-safe
-     * @throws StorageException of kind LOCKED where somebody else has it
+     * @param inUse the thread-safe set of directories that this process has locked
+     * @throws StorageException of kind LOCKED if it is in use
      */
     static DirectoryLock acquire(Path directory, Disk disk, Set<Path> inUse) {
         Path file = directory.resolve(FILE);

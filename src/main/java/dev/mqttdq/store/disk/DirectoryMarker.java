@@ -20,17 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that says whose a directory is, and in which layout: the first thing that is written there and the first that is
- * read. A directory without it is taken over only where it holds nothing but what its owner would have written.
+ * A file that names the owner and the disk format of a directory. It is the first file written there, and the first read. An unmarked
+ * directory is claimed only if it holds nothing but the owner's files.
  *
  * <pre>
  * file  mqttdq.mark, one line of text
  *   mqtt-dq &lt;layout&gt; &lt;version of the service that wrote it&gt; &lt;owner&gt; &lt;CRC-32C of all before, 8 hex digits&gt;
  * </pre>
  *
- * This line stays as it is in all versions to come. The layout is that of all files in the directory: a version that writes
- * any of them in a way that this one would misunderstand must write a mark with a higher number before. An older version then
- * touches nothing. With a wrong checksum it is damaged, and as good as none.
+ * The syntax of this line never changes. The layout number covers all files in the directory: a release that changes any of them
+ * incompatibly must first write a higher number, and older releases then touch nothing. A marker with a wrong checksum counts as missing.
  */
 public final class DirectoryMarker {
 
@@ -48,16 +47,16 @@ public final class DirectoryMarker {
     private final Disk disk;
 
     /**
-     * Marks the directory of the service's notes, before anything in it is read. Where it cannot be written to, the log says
-     * why and what to do, and so will each bridge and queue that needs it.
+     * Marks the data directory before anything in it is read. If it is not writable, the cause and the remedy are logged, and again by
+     * each bridge and queue that needs it.
      *
-     * @throws StorageException where it cannot be read, or a later version has written there: nothing must be begun then
+     * @throws StorageException if it is unreadable or has a newer format, in which case the service must not start
      */
     static void openDataDirectory(Path directory, Disk disk) {
         DirectoryMarker mark = new DirectoryMarker(directory, "a service", disk);
         mark.requireNobodyElse();
         try {
-            // Each time: nothing else tells so surely whether it can be written to.
+            // Written at every start, as the most reliable test of whether the directory is writable.
             mark.write();
         } catch (StorageException e) {
             LOG.error("{}", e.getMessage());
@@ -76,10 +75,10 @@ public final class DirectoryMarker {
     }
 
     /**
-     * Makes the directory the owner's, and makes it where it is missing.
+     * Claims the directory for the owner, and creates it if it is missing.
      *
-     * @param own whether something in a directory without a mark is what the owner would have made
-     * @throws StorageException of kind NEWER where a later version has written there, of kind LOCKED where it is somebody else's
+     * @param own whether the owner could have created an entry of an unmarked directory
+     * @throws StorageException of kind NEWER if it has a newer format, or LOCKED if it has another owner
      */
     public void claim(Predicate<Path> own) {
         requireNobodyElse();
@@ -99,7 +98,7 @@ public final class DirectoryMarker {
         write();
     }
 
-    /** Makes the directory the owner's where it is that of another one, who has this name now. */
+    /** Replaces the marker of a renamed owner. */
     void takeOver(DirectoryMarker former) {
         if (names(former)) {
             write();
@@ -112,15 +111,15 @@ public final class DirectoryMarker {
     }
 
     /**
-     * Whether the directory is the owner's.
+     * Whether the marker names this owner.
      *
-     * @throws StorageException of kind NEWER where a later version has written there
+     * @throws StorageException of kind NEWER if the directory has a newer format
      */
     boolean isSet() {
         return owner.equals(storedOwner());
     }
 
-    /** @throws StorageException as {@link #claim} does, where there is another mark */
+    /** @throws StorageException like {@link #claim}, if the marker names another owner */
     void requireNobodyElse() {
         String present = storedOwner();
         if (present != null && !present.equals(owner)) {
@@ -130,10 +129,7 @@ public final class DirectoryMarker {
         }
     }
 
-    /**
-     * Deletes the mark with its directory, from which all that the owner has made is gone. Where something else is left, both
-     * stay.
-     */
+    /** Deletes the marker and the directory after the owner has deleted its files. Both stay if there are foreign files. */
     void remove() {
         List<Path> left = content();
         if (!left.isEmpty()) {
@@ -171,7 +167,6 @@ public final class DirectoryMarker {
         return new Stored(layout, line.group(4));
     }
 
-    /** Writes it, also in the place of an older one. */
     void write() {
         String version = Objects.requireNonNullElse(
                 DirectoryMarker.class.getPackage().getImplementationVersion(), "development");
@@ -190,7 +185,7 @@ public final class DirectoryMarker {
         return "%08x".formatted(Block.crc(bytes, 0, bytes.length));
     }
 
-    /** All in the directory but the mark. */
+    /** All entries except the marker. */
     List<Path> content() {
         return Files.notExists(directory)
                 ? List.of()

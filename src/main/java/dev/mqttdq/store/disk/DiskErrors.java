@@ -24,7 +24,7 @@ final class DiskErrors {
         T call() throws IOException;
     }
 
-    /** What the call returns; where it fails, this does as {@link #of} tells. */
+    /** Runs the call and translates its failure with {@link #of}. */
     static <T> T wrapping(String what, Path file, FileCall<T> call) {
         try {
             return call.call();
@@ -33,7 +33,7 @@ final class DiskErrors {
         }
     }
 
-    /** The failure to do something with a file, as one sentence with its cause and, for want of permission, what to do. */
+    /** Describes a failed file operation in one sentence, with its cause and, for missing permissions, the remedy. */
     static StorageException of(String what, Path file, Throwable cause) {
         if (cause instanceof MVStoreException store && store.getErrorCode() == DataUtils.ERROR_UNSUPPORTED_FORMAT) {
             return StorageException.newer(file.toString(), 1);
@@ -52,7 +52,7 @@ final class DiskErrors {
         if (failure instanceof MVStoreException store && store.getErrorCode() == DataUtils.ERROR_FILE_LOCKED) {
             return Kind.LOCKED;
         }
-        // The rest is what MVStore throws over bytes that it did not write, of whatever type.
+        // MVStore throws exceptions of any type on bytes that it did not write.
         return Kind.CORRUPT;
     }
 

@@ -70,11 +70,10 @@ public final class DiskLogStore implements LogStore {
     }
 
     /**
-     * Deletes a partition that this process has closed, if it is there: every file that a partition has, and the directory where
-     * nothing else lies in it. An end in between brings back nothing that has ended.
+     * Deletes the files of a closed partition, and its directory unless that holds foreign files. A crash in between revives no settled
+     * message.
      *
-     * @throws StorageException of kind LOCKED where another process has it open or it is no partition, of kind NEWER where only a
-     *     later version knows its files
+     * @throws StorageException of kind LOCKED if another process has it open or it is no partition, or NEWER if it has a newer format
      */
     static void deletePartition(Path partition, Disk disk) {
         PartitionDirectory directory = new PartitionDirectory(partition, disk);
@@ -83,13 +82,13 @@ public final class DiskLogStore implements LogStore {
         }
         directory.mark().requireNobodyElse();
         try (DirectoryLock held = DirectoryLock.acquire(partition, disk, ConcurrentHashMap.newKeySet())) {
-            // By name, so that the segments go before the record of what has ended in them.
+            // Sorted by name, so the segments are deleted before the record of their settlements.
             directory.files().forEach(directory::delete);
         }
         directory.mark().remove();
     }
 
-    /** Whether a directory is a partition by its mark, or by all that lies in it. */
+    /** Whether a directory has a partition's marker, or only a partition's files. */
     static boolean isPartition(Path directory, Disk disk) {
         PartitionDirectory files = new PartitionDirectory(directory, disk);
         return files.mark().isSet() || files.files().containsAll(files.mark().content());

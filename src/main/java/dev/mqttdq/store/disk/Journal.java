@@ -9,20 +9,19 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps small groups until they fill a block of a segment: each is one short write to a file that never grows, so that
- * forcing it to the device costs as little as it can.
+ * Holds small batches until they fill a block of a segment. Each is one short write to a file that never grows, which makes its fsync
+ * as cheap as possible.
  *
  * <pre>
  * file  journal, 64 KB
- *   entries from the beginning on; each begins with the offset at which the one before ended
- *     n  a group as a {@link Block}
+ *   entries with consecutive offsets, each:
+ *     n  a batch as a {@link Block}
  *     4  CRC-32C of all of the block
  *     8  zeros, in the place of the next entry
  * </pre>
  *
- * When their block is in a segment, the next entry begins the file anew. What is left behind it of the entries before is not
- * taken for one, since no offset is used twice in the life of a journal: each opening, and each failure, makes a new one. An
- * entry that was cut short is none, and nobody was told that it is stored. Not thread-safe; owned by the partition's thread.
+ * Once their block is in a segment, the next entry starts at the beginning of the file. Stale entries behind it are recognized, because
+ * no offset repeats within a journal: each opening and each failure creates a new one. A torn entry is ignored; it was never acknowledged. Not thread-safe; owned by the partition's thread.
  */
 final class Journal {
 
@@ -41,13 +40,13 @@ final class Journal {
         this.channel = channel;
     }
 
-    /** Makes an empty one in the place of any other; it is there after a failure of power. */
+    /** Durably creates an empty journal, replacing any other. */
     static Journal create(PartitionDirectory directory) {
         Path file = directory.journal();
         return DiskErrors.wrapping("cannot create", file, () -> {
             Journal journal = new Journal(file, directory.disk().create(file));
             try {
-                // With zeros, not with a hole: what is written later takes no space and changes no metadata.
+                // Zeros instead of a sparse file, so that later writes allocate nothing and change no metadata.
                 journal.write(ByteBuffer.allocate(FILE_BYTES), 0);
                 journal.channel.force(true);
                 directory.sync();
@@ -59,17 +58,17 @@ final class Journal {
         });
     }
 
-    /** Whether records of so many bytes fit behind the others. */
+    /** Whether records of this size still fit. */
     boolean hasRoom(long bytes) {
         return position + Block.HEADER_BYTES + bytes + CRC_BYTES + END_BYTES <= FILE_BYTES;
     }
 
-    /** Whatever is in it is in a segment now, or has ended: the next entry is the first. */
+    /** All entries are in a segment or settled, so the next one starts at the beginning. */
     void restart() {
         position = 0;
     }
 
-    /** Adds a group; forced to the device where asked. After a failure, nothing more is to be written here. */
+    /** Appends a batch. After a failure, this journal must not be written again. */
     void add(Block group, boolean sync) {
         int bytes = group.encodedBytes();
         ByteBuffer entry = ByteBuffer.allocate(bytes + CRC_BYTES + END_BYTES);
@@ -93,9 +92,9 @@ final class Journal {
     }
 
     /**
-     * What the journal of an earlier process holds, as one block; null for nothing.
+     * Reads the journal of an earlier process as one block; null if it is empty.
      *
-     * @throws StorageException of kind NEWER where a version to come has written it
+     * @throws StorageException of kind NEWER if it has a newer format
      */
     static @Nullable Block read(Path file) {
         byte[] bytes = PartitionDirectory.read(file);
@@ -104,10 +103,10 @@ final class Journal {
         if (first == null) {
             return null;
         }
-        // All that one process writes is of one layout.
+        // One process writes only one format, so the first record tells.
         first.record(first.firstOffset());
         BlockBuilder joined = new BlockBuilder(first);
-        // Only here, and not where old bytes may stand, can another version be at the beginning of an entry.
+        // Only the first entry can show a newer format, because stale bytes may follow the later ones.
         while (all.remaining() >= Long.BYTES && all.getLong(all.position()) == Block.MAGIC) {
             Block entry = next(all);
             if (entry == null || entry.firstOffset() != joined.endOffset()) {
@@ -120,7 +119,7 @@ final class Journal {
         return joined.build(first.writtenAtMillis());
     }
 
-    /** The entry at the position of the buffer, which is behind it then; null where none is whole. */
+    /** Reads the entry at the buffer's position and moves past it; null if it is incomplete. */
     @SuppressWarnings("ByteBufferBackingArray") // read() has wrapped it
     private static @Nullable Block next(ByteBuffer all) {
         int start = all.position();

@@ -28,15 +28,15 @@ import org.slf4j.LoggerFactory;
  *   lock                          held while the queue is open
  *   0000000000000000000.seg       {@link Segment}s, named by the first offset they may hold
  *   0000000000000000000-0000000000000034816.seg
- *                                 what is left of all segments of these offsets, in their place
- *   *.seg.rewriting               such a one before it takes their place
+ *                                 a compacted segment, which replaces all of these offsets
+ *   *.seg.rewriting               a compaction in progress
  *   journal                       {@link Journal}
  *   settled                       {@link SettledStore}
- *   *.seg.salvaged                what a damaged segment still held, about to replace it
- *   *.corrupt-&lt;time&gt;              damaged files, kept for a person to look at
+ *   *.seg.salvaged                the intact records of a corrupt segment, about to replace it
+ *   *.corrupt-&lt;time&gt;              quarantined files, kept for inspection
  * </pre>
  *
- * Files of other names are left alone, always. Not thread-safe; owned by the partition's thread.
+ * Other files are never touched. Not thread-safe; owned by the partition's thread.
  */
 final class PartitionDirectory {
 
@@ -54,10 +54,10 @@ final class PartitionDirectory {
     private final Disk disk;
 
     /**
-     * A segment by its name.
+     * A segment as its file name describes it.
      *
      * @param firstOffset the first offset that it may hold
-     * @param coversTo where it took the place of others: the offset behind theirs; {@code firstOffset} for any other
+     * @param coversTo the end offset of the segments that it has replaced; otherwise {@code firstOffset}
      */
     record SegmentFile(Path path, long firstOffset, long coversTo) {
 
@@ -67,7 +67,7 @@ final class PartitionDirectory {
             return new SegmentFile(path, first, offsets.length == 1 ? first : Long.parseLong(offsets[1]));
         }
 
-        /** Whether it holds what was left of others, and so may have gaps. */
+        /** Whether it is the result of a compaction, and so may have gaps. */
         boolean isRewritten() {
             return coversTo > firstOffset;
         }
@@ -82,7 +82,7 @@ final class PartitionDirectory {
         return new DirectoryMarker(directory, "a partition", disk);
     }
 
-    /** All files but the mark, by name. */
+    /** The partition's files except the marker, sorted by name. */
     List<Path> files() {
         return list(name -> OWN.matcher(name).matches());
     }
@@ -116,16 +116,13 @@ final class PartitionDirectory {
         return segment.resolveSibling(segment.getFileName() + SALVAGED);
     }
 
-    /**
-     * All segments by the first offset they may hold; what a salvage or a rewriting that was cut short has left is put in
-     * order before.
-     */
+    /** All segments by first offset, after cleaning up any interrupted salvage or compaction. */
     NavigableMap<Long, SegmentFile> segments() {
         finishSalvages();
         list(name -> name.endsWith(REWRITING)).forEach(this::delete);
         NavigableMap<Long, SegmentFile> segments = new TreeMap<>();
         long coveredTo = 0;
-        // Each before those whose place it has taken: by first offset, and of the same one the widest first.
+        // A compacted segment sorts before those that it has replaced: by first offset, then the widest first.
         List<SegmentFile> files = list(name -> SEGMENT.matcher(name).matches()).stream()
                 .map(SegmentFile::of)
                 .sorted(Comparator.comparingLong(SegmentFile::firstOffset)
@@ -169,7 +166,7 @@ final class PartitionDirectory {
                 .sum();
     }
 
-    /** Makes new, renamed and deleted files outlive a power failure. */
+    /** Makes new, renamed and deleted files survive a power failure. */
     void sync() {
         try {
             disk.sync(directory);
@@ -200,18 +197,18 @@ final class PartitionDirectory {
     }
 
     /**
-     * Bytes that may be written beside the reserve.
+     * The free space beyond the reserve.
      *
-     * @param compacting whether that frees more than it takes, and so may use half of the reserve
+     * @param compacting whether the write frees more than it uses, and so may use half of the reserve
      */
     long room(boolean compacting) {
         long reserve = disk.reserveBytes(directory);
         return disk.usableBytes(directory) - (compacting ? reserve / 2 : reserve);
     }
 
-    /** @throws StorageException of kind FULL where there is no {@link #room} for so many bytes */
+    /** @throws StorageException of kind FULL if there is too little {@link #room} */
     void requireRoom(long bytes, boolean compacting) {
-        // Asked for each group, and one question to the disk is enough where there is plenty.
+        // This runs for each batch, so the common case makes only one system call.
         if (disk.usableBytes(directory) - Disk.RESERVE_BYTES < bytes && room(compacting) < bytes) {
             throw new StorageException(
                     Kind.FULL,
@@ -228,13 +225,13 @@ final class PartitionDirectory {
         DiskErrors.run("cannot rename", file, () -> disk.move(file, target));
     }
 
-    /** All that a file holds; null where there is none. */
+    /** Null if the file does not exist. */
     static byte @Nullable [] read(Path file) {
-        // Not where it is hidden from us.
+        // A file that exists but is inaccessible must fail, and not look absent.
         return Files.notExists(file) ? null : DiskErrors.wrapping("cannot read", file, () -> Files.readAllBytes(file));
     }
 
-    /** Closes a file of which all that counts is forced to the device, or given up: so a failure changes nothing. */
+    /** Closes a file whose content is already fsynced or abandoned, so a failure does not matter. */
     static void release(Path file, FileChannel channel) {
         try {
             channel.close();

@@ -17,12 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes sense of the files of a partition: what is readable is taken over, what is damaged is salvaged and kept aside, what
- * is missing is told. Reads the first and the last entry of each segment, and no others unless one is damaged.
+ * Recovers a partition from its files: it takes over intact segments, salvages and quarantines corrupt ones, and reports missing records.
+ * It reads only the first and last entry of an intact segment.
  *
- * <p>What ought to be there is known from the names of the files, each of which is an offset, and from the end that
- * {@link SettledStore} recorded last. Messages after that, in a last file that is cut so cleanly that nothing of the cut is
- * to be seen, are missing without being missed.
+ * <p>The expected offsets follow from the file names and from the last end that {@link SettledStore} recorded. Later records that a clean
+ * truncation removed from the last file cannot be detected.
  */
 final class PartitionRecovery {
 
@@ -34,7 +33,7 @@ final class PartitionRecovery {
     private boolean settledKnown;
     private long lost;
     private long asideBytes;
-    /** What the last segment may lack, until it is open. */
+    /** The records that the last segment may lack, until it is open. */
     private @Nullable Block journal;
 
     private @Nullable String problem;
@@ -48,7 +47,7 @@ final class PartitionRecovery {
         return asideBytes;
     }
 
-    /** How many messages were found to be missing so far. */
+    /** The number of messages found to be lost so far. */
     long lost() {
         return lost;
     }
@@ -58,7 +57,7 @@ final class PartitionRecovery {
         return lost == 0 ? problem : lost + " messages are lost" + (problem == null ? "" : ": " + problem);
     }
 
-    /** What ended, as recorded. */
+    /** Reads the last checkpoint. */
     SettledStore.State settled(SettledStore store) {
         SettledStore.State state;
         try {
@@ -74,7 +73,7 @@ final class PartitionRecovery {
     }
 
     /**
-     * Opens all segments; what is missing is added to what has ended.
+     * Opens all segments, and marks missing records as settled.
      *
      * @param recordedEnd an offset that the partition had reached
      */
@@ -108,13 +107,13 @@ final class PartitionRecovery {
     }
 
     /**
-     * What the journal holds and no file; null for nothing. Where the last file should have it and is damaged, its salvage
-     * takes it from {@link #journal}.
+     * The records that only the journal holds; null if there are none. If the last segment should have them but is corrupt, its salvage
+     * takes them from {@link #journal}.
      */
     private @Nullable Block findOpen(NavigableMap<Long, SegmentFile> files) {
         Block left = Journal.read(directory.journal());
         SegmentFile last = files.isEmpty() ? null : files.lastEntry().getValue();
-        // A file for what comes later is begun when all before is in files.
+        // A later segment is started only after all earlier records are in segments.
         if (left == null
                 || left.endOffset() <= settled.low()
                 || (last != null && last.coversTo() > left.firstOffset())) {
@@ -131,7 +130,7 @@ final class PartitionRecovery {
         return null;
     }
 
-    /** Whether a segment has all records of a block; a failure of power can leave an index without them. */
+    /** Whether a segment has all records of a block; a power failure can leave an index without them. */
     private static boolean holds(Segment segment, Block left) {
         Map<Long, StoredRecord> intact = new HashMap<>();
         try {
@@ -147,7 +146,7 @@ final class PartitionRecovery {
         return intact.size() == left.count();
     }
 
-    /** Takes over a segment, as it is or as it can be saved, and tells where it ends. */
+    /** Takes over a segment, salvaging it if necessary, and returns its end offset. */
     private long open(SegmentFile named, @Nullable Long next, long recordedEnd, Segments segments) {
         long first = named.firstOffset();
         long limit = next == null ? Long.MAX_VALUE : next;
@@ -192,7 +191,7 @@ final class PartitionRecovery {
         try {
             miss(segment.firstOffset(), segment.presentFrom());
             if (named.isRewritten() && !settledKnown) {
-                // What is missing inside of it had ended, as far as anybody can tell.
+                // Gaps in a compacted segment are presumed settled.
                 segment.gaps().forEach(settled::add);
             }
             segments.adopt(segment);
@@ -213,9 +212,9 @@ final class PartitionRecovery {
     }
 
     /**
-     * Saves what can be read of a damaged segment and keeps the file aside.
+     * Salvages a corrupt segment and quarantines its file.
      *
-     * @return the segment that is in its place now, closed; null where nothing could be read
+     * @return the closed replacement; null if nothing was readable
      */
     @Nullable
     Segment repair(Path file, long first, long limit) {
@@ -223,8 +222,7 @@ final class PartitionRecovery {
     }
 
     /**
-     * A crash while a group is written can leave a file without an index, or with an old one. That is no damage, unless
-     * something is missing of what was written before.
+     * A crash during a write can leave a file with a missing or stale index. That is no corruption, unless earlier records are missing.
      */
     private @Nullable Segment clean(Path file, long first, long limit, long expected) {
         Segment saved = salvage(file, first, limit);
@@ -262,7 +260,7 @@ final class PartitionRecovery {
         return saved;
     }
 
-    /** Files of which nothing is left go before the record of it is written where the disk is too full for that. */
+    /** On a full disk, settled segments are deleted before their checkpoint is written. */
     private void passOver(long from, long to) {
         long passed = settled.add(from, to);
         if (passed > 0) {
@@ -273,7 +271,7 @@ final class PartitionRecovery {
         }
     }
 
-    /** What is in no file is lost, unless nothing tells whether it had ended. */
+    /** Records that are in no file count as lost, unless it is unknown whether they were settled. */
     private void miss(long from, long to) {
         if (settledKnown) {
             lose(settled.add(from, to));
@@ -289,7 +287,7 @@ final class PartitionRecovery {
         }
     }
 
-    /** Keeps a damaged file aside and tells of it. */
+    /** Quarantines a corrupt file and reports it. */
     private void report(String what, Path damaged) {
         Path aside = directory.keepAside(damaged, clock.millis());
         asideBytes = directory.asideBytes();

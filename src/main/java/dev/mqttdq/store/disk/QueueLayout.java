@@ -16,20 +16,19 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Which directories the partitions of one bridge lie in.
+ * The directories of one bridge's partitions.
  *
  * <pre>
  * &lt;base_dir&gt;/&lt;bridge&gt;/mqttdq.mark             {@link DirectoryMarker}, with the name of the bridge
  *                     /layout.properties      partitions = n, generation = g
- *                     /0 … /n-1               the present partitions
+ *                     /0 … /n-1               the current partitions
  *                     /surplus-&lt;g&gt;-&lt;i&gt;        partition i of an earlier generation g
- *                     /dead                   what the remote did not take
+ *                     /dead                   dead letters
  * </pre>
  *
- * <p>When {@code buffer_pool_size} changes, a topic may belong to another partition than its queued messages. So the old
- * partitions are set aside as a generation of their own, new messages go to new ones, and whoever publishes empties the
- * generations one after the other. That keeps the order of each topic, and survives a crash at any step: the layout file
- * is written last, and until then the same step is done again.
+ * <p>When {@code buffer_pool_size} changes, a topic may belong to another partition than its queued messages. The old
+ * partitions therefore become an earlier generation, new messages go to new partitions, and the generations are published one after
+ * the other. That keeps the order per topic. The layout file is written last, so the next start completes an interrupted change.
  *
  * <p>Not thread-safe; no partition may be open while {@link #prepare} runs.
  */
@@ -40,7 +39,7 @@ final class QueueLayout {
     private static final String PRESENT = "\\d{1,9}";
     private static final String SURPLUS = "surplus-\\d{1,9}-\\d{1,9}";
     private static final String DEAD = "dead";
-    /** There is room before it for what a bridge takes over. */
+    /** Leaves room for the earlier generations that a renamed bridge adopts. */
     private static final String FIRST_GENERATION = "1000";
 
     private static final String ALL = PRESENT + "|" + SURPLUS + "|" + DEAD;
@@ -49,7 +48,7 @@ final class QueueLayout {
     private final Disk disk;
     private final DirectoryMarker mark;
 
-    /** @param directory of the bridge, which has its name */
+    /** @param directory the bridge's directory, which has its name */
     QueueLayout(Path directory, Disk disk) {
         this.disk = disk;
         this.directory = directory;
@@ -63,17 +62,17 @@ final class QueueLayout {
                 : name.startsWith(FILE);
     }
 
-    /** Where the partition for dead letters lies, if there is one. */
+    /** The directory of the dead letters, which may not exist. */
     Path deadLetters() {
         return directory.resolve(DEAD);
     }
 
     /**
-     * Takes over the queue of a bridge that has this name now, if there is one. Where this name has one already, what waited under
-     * the other goes first. A crash in between leaves the rest to the next attempt.
+     * Adopts the queue of a renamed bridge. If this name has a queue already, the adopted backlog is published first. After a crash, the
+     * next attempt completes it.
      *
-     * @param former directory of the queue
-     * @throws StorageException where something of it stays there
+     * @param former the directory of the adopted queue
+     * @throws StorageException if the adoption is incomplete
      */
     void adopt(Path former) {
         QueueLayout old = new QueueLayout(former, disk);
@@ -97,7 +96,7 @@ final class QueueLayout {
         return mark.names(other.mark);
     }
 
-    /** The newest first, so that a crash leaves older ones, whose place is before those that have moved. */
+    /** Newest first, so that a crash leaves only older generations, which belong before the moved ones. */
     private void moveInto(QueueLayout other) throws IOException {
         List<List<Path>> generations = new ArrayList<>(surplus());
         generations.add(children(PRESENT));
@@ -148,15 +147,15 @@ final class QueueLayout {
         return Integer.parseInt(layout.getProperty("generation", FIRST_GENERATION));
     }
 
-    /** Where partition {@code index} of the present generation lies. */
+    /** A partition of the current generation. */
     Path partition(int index) {
         return directory.resolve(Integer.toString(index));
     }
 
     /**
-     * Makes the directory the bridge's, and the present generation one of so many partitions.
+     * Claims the directory, and starts a new generation if the partition count differs.
      *
-     * @throws StorageException where the directory cannot be had or written to
+     * @throws StorageException if the directory has another owner or is not writable
      */
     void prepare(int partitions) {
         // Disk format 1 tolerated foreign files beside a queue.
@@ -207,12 +206,12 @@ final class QueueLayout {
         }
     }
 
-    /** All directories of present partitions, for as many as there are to be. */
+    /** The directories of the current generation, whether or not they exist. */
     List<Path> present(int partitions) {
         return IntStream.range(0, partitions).mapToObj(this::partition).toList();
     }
 
-    /** Whether there is a queue of this bridge; not so where the directory is somebody else's. */
+    /** Whether this bridge has a queue here; false if the directory has another owner. */
     boolean exists() {
         // Disk format 1 has no marker files.
         return mark.isSet()
@@ -230,9 +229,9 @@ final class QueueLayout {
     }
 
     /**
-     * Deletes the queue with all messages in it, if there is one, and the directory where nothing else lies in it.
+     * Deletes the queue, if any, and its directory unless that holds foreign files.
      *
-     * @throws StorageException where something of it stays; to be tried again
+     * @throws StorageException if the deletion is incomplete and has to be retried
      */
     void purge() {
         if (!exists()) {

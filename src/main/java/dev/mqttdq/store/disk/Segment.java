@@ -23,25 +23,23 @@ import org.jspecify.annotations.Nullable;
  * file  &lt;first offset, 19 digits&gt;.seg
  * map   "blocks"
  *         2 * f      block whose first record has offset f
- *         2 * f + 1  end mark, where that block was the last of a commit: an empty block at the next offset and position
+ *         2 * f + 1  end marker, if that block was the last of a commit: an empty block at the next offset and position
  * </pre>
  *
- * The last entry is always an end mark, so where a segment ends is known without reading a block. The mark also keeps
- * MVStore from writing a block again: it takes the place of the block as the last entry, and with it the page that the next
- * entry changes. In a file that took the place of others, offsets of the blocks need not follow each other.
+ * The last entry is always an end marker, so the end of a segment is known without reading a block. The marker also keeps MVStore from
+ * rewriting a block, because the next append changes the marker's page instead. A compacted segment may have gaps between its blocks.
  *
- * <p>MVStore looks for its newest chunk from the chunk that its header names, along a chain that a later write, cut short by
- * a crash, may have broken by then; it goes back to an older one without a word. So here the header is written with every
- * chunk. It then names the chunk that was written last, or the one that was being written: a file that opens with an older
- * one than that was cut short, and shows no records until it is salvaged.
+ * <p>MVStore finds its newest chunk by following a chain from the chunk that its header names. A torn write can break that chain, and
+ * MVStore then silently falls back to an older chunk. The header is therefore written with every chunk. A file that opens with an older
+ * chunk than its header names was torn, and shows no records until it is salvaged.
  *
- * <p>A segment is written by the process that began it and never again after a failure or a restart; then it is only read.
+ * <p>Only the process that created a segment writes to it. After a failure or a restart it is read-only.
  * Not thread-safe; owned by the partition's thread.
  */
 final class Segment {
 
     private static final String MAP = "blocks";
-    /** What MVStore writes to a new file at once; a file that is no longer never held a record. */
+    /** MVStore writes this much to a new file at once, so a file of at most this size never held a record. */
     private static final int STORE_HEADER_BYTES = 8 * 1024;
 
     private static final int PAGE_CACHE_MEGABYTES = 1;
@@ -59,7 +57,7 @@ final class Segment {
     private @Nullable MVStore store;
     private @Nullable MVMap<Long, Block> blocks;
 
-    /** All its records, where there is no file yet. */
+    /** Its records, while it has no file yet. */
     private @Nullable Block kept;
 
     private Segment(Path file, Disk disk, long firstOffset, long startPosition) {
@@ -80,7 +78,7 @@ final class Segment {
     }
 
     static Segment create(Path file, Disk disk, long firstOffset, long startPosition) {
-        // In the place of what an earlier attempt may have left; by itself, MVStore would let anybody read it.
+        // Truncates the file of an earlier attempt. MVStore would also create it readable for everyone.
         PartitionDirectory.release(file, DiskErrors.wrapping("cannot create", file, () -> disk.create(file)));
         Segment segment = new Segment(file, disk, firstOffset, startPosition);
         segment.writable = true;
@@ -95,11 +93,11 @@ final class Segment {
     }
 
     /**
-     * Looks at a file of an earlier process: its first and last entries are read, and no others. A file without entries, or
-     * whose last write is so incomplete that its index cannot be trusted, is an empty segment.
+     * Opens a file of an earlier process, reading only its first and last entries. A file without entries, or with an index that a torn
+     * write has made unreliable, is an empty segment.
      *
-     * @param firstOffset by its name
-     * @throws StorageException of kind CORRUPT where it is no segment, or one of other offsets
+     * @param firstOffset from the file name
+     * @throws StorageException of kind CORRUPT if it is no segment, or has other offsets
      */
     static Segment open(Path file, Disk disk, long firstOffset) {
         Segment segment = new Segment(file, disk, firstOffset, 0);
@@ -127,7 +125,7 @@ final class Segment {
             throw new StorageException(
                     StorageException.Kind.CORRUPT, file + " contains offsets that do not match its name");
         }
-        // All that one process writes is of one layout.
+        // One process writes only one format, so the first block tells.
         StorageException newer = first.collectIntact(first.firstOffset(), first.firstOffset() + 1, new HashMap<>());
         if (newer != null) {
             throw newer;
@@ -158,7 +156,7 @@ final class Segment {
         return endOffset == firstOffset;
     }
 
-    /** The offset of the first record that was found; behind {@link #firstOffset} where records were lost. */
+    /** The offset of the first record found, which is after {@link #firstOffset} if records were lost. */
     long presentFrom() {
         return presentFrom;
     }
@@ -175,24 +173,24 @@ final class Segment {
         return endPosition;
     }
 
-    /** Bytes of the file, or of what is to get into one. */
+    /** The size of the file, or of the records that have none yet. */
     long fileBytes() {
         return fileBytes;
     }
 
-    /** What of it has not ended, as was last noted. */
+    /** Its unsettled records, as last counted. */
     Totals left() {
         return left;
     }
 
     void leave(long messages, long bytes) {
         long all = endPosition - startPosition;
-        // What the file would shrink to if what has ended could be cut off.
+        // The size to which the file would shrink without its settled records.
         long share = all == 0 ? fileBytes : (long) ((double) fileBytes * bytes / all);
         left = new Totals(messages, bytes, fileBytes, share, messages > 0 ? 1 : 0);
     }
 
-    /** Finds out what has not ended; reads where records begin. */
+    /** Counts the unsettled records, which reads their positions. */
     void count(SettledOffsets settled) {
         long messages = 0;
         long bytes = 0;
@@ -223,17 +221,16 @@ final class Segment {
     }
 
     /**
-     * Makes blocks part of the segment: all or none.
+     * Appends all blocks or none.
      *
-     * @param sync whether to force them to the device
+     * @param sync whether to fsync them
      */
     void append(List<Block> added, boolean sync) {
         Block last = added.get(added.size() - 1);
         access("write", map -> {
             added.forEach(block -> map.put(2 * block.firstOffset(), block));
             map.put(2 * last.firstOffset() + 1, last.endMark());
-            // Says that the header on disk calls the file closed, for which MVStore writes it anew, without that,
-            // behind the chunk.
+            // MVStore rewrites its header after the chunk if it believes that the header on disk marks the file as cleanly closed.
             map.getStore().getStoreHeader().put("clean", 1);
             map.getStore().commit();
             if (sync) {
@@ -246,9 +243,9 @@ final class Segment {
     }
 
     /**
-     * The block that holds an offset, or else the next one; null where there is neither.
+     * The block that holds an offset, or else the next one; null if there is neither.
      *
-     * @throws StorageException of kind CORRUPT also where the file ends before a record that it was known to hold
+     * @throws StorageException of kind CORRUPT, also if the file ends before a record that it held
      */
     @Nullable
     Block blockFrom(long offset) {
@@ -281,7 +278,7 @@ final class Segment {
         return block.contains(offset) ? block.position(offset) : block.startPosition();
     }
 
-    /** What is not there between the first offset and the last record: the beginning of each gap, to the offset behind it. */
+    /** The missing ranges before the last record, as start offset to end offset. */
     Map<Long, Long> gaps() {
         Map<Long, Long> gaps = new HashMap<>();
         access("read", map -> {
@@ -299,7 +296,7 @@ final class Segment {
         return gaps;
     }
 
-    /** Ignores records from this offset on: they are in the next segment, stored anew after a failure. */
+    /** Ignores records from this offset on, which were stored again in the next segment after a failure. */
     void cutAt(long limit) {
         if (limit < endOffset) {
             try {
@@ -311,7 +308,7 @@ final class Segment {
         }
     }
 
-    /** Ends writing: the file gets its final length. Reading goes on. */
+    /** Ends writing and gives the file its final length. It stays readable. */
     void seal() {
         try {
             access("close", map -> map.getStore().close());
@@ -321,7 +318,7 @@ final class Segment {
         }
     }
 
-    /** Gives up writing after a failure: nothing that is not committed gets into the file. */
+    /** Ends writing after a failure, and discards uncommitted changes. */
     void abandon() {
         writable = false;
         close();
@@ -336,7 +333,7 @@ final class Segment {
         }
     }
 
-    /** Gives the file another name, in the place of any other file of that name. */
+    /** Renames the file, replacing any other of that name. */
     void moveTo(Path target) {
         close();
         DiskErrors.run("cannot rename", file, () -> disk.move(file, target));
@@ -372,7 +369,7 @@ final class Segment {
         MVStore.Builder builder = new MVStore.Builder()
                 .fileName(disk.scheme() + file)
                 .autoCommitDisabled()
-                // 0: never commits by itself, however much is unsaved; a group is bounded
+                // 0 disables automatic commits. A batch is bounded anyway.
                 .autoCommitBufferSize(0)
                 .cacheSize(PAGE_CACHE_MEGABYTES)
                 .cacheConcurrency(1);

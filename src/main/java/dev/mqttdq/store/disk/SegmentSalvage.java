@@ -19,9 +19,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies out of a damaged segment file every record that is physically there, whatever became of the file's index: it looks
- * for blocks byte by byte and trusts their checksums only. One file never holds two different records of one offset, so of
- * several copies of a block any intact record will do. What looks like a block inside of an intact one is somebody's payload.
+ * Recovers every record that is physically present in a corrupt segment, without its index: it scans for blocks byte by byte and trusts
+ * only checksums. A file never holds two different records for one offset, so any intact copy will do. Anything that looks like a block
+ * inside an intact block is payload.
  */
 final class SegmentSalvage {
 
@@ -35,7 +35,7 @@ final class SegmentSalvage {
     private final @Nullable Block journal;
     private @Nullable StorageException newer;
 
-    /** Where a block stands in the damaged file, by its own words; or the block itself where it is the journal's. */
+    /** A block's header and its position in the corrupt file, or the journal's whole block. */
     private record Found(long at, Block header) {}
 
     private SegmentSalvage(FileChannel damaged, long from, long to, @Nullable Block journal) {
@@ -48,9 +48,9 @@ final class SegmentSalvage {
     /**
      * Copies the records of {@code [from, to)}.
      *
-     * @param journal what the {@link Journal} holds, which may stand in the file as well; null for nothing
-     * @throws StorageException of kind NEWER where nothing was found but what a version to come has written. Where there is
-     *     something else, what looks so is somebody's payload, since a file is of one layout.
+     * @param journal the content of the {@link Journal}, which the file may hold too; null if it is empty
+     * @throws StorageException of kind NEWER if only blocks of a newer format are found. Beside current blocks they are payload, because
+     *     a file has one format.
      */
     static void copy(Path damaged, long from, long to, @Nullable Block journal, SegmentWriter target) {
         try (FileChannel channel = FileChannel.open(damaged, StandardOpenOption.READ)) {
@@ -70,11 +70,11 @@ final class SegmentSalvage {
         }
     }
 
-    /** All that looks like a block of the wanted offsets, by its first offset, the longest first. */
+    /** All candidate blocks in the wanted range by first offset, the longest first. */
     private NavigableMap<Long, List<Found>> find() throws IOException {
         NavigableMap<Long, List<Found>> found = new TreeMap<>();
         if (journal != null) {
-            // The file has it as the beginning of one block, where it has it.
+            // If the file has these records, they begin one of its blocks.
             note(new Found(IN_JOURNAL, journal), found);
         }
         ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
@@ -105,7 +105,7 @@ final class SegmentSalvage {
         }
     }
 
-    /** Notes a block where it is wanted, and tells how many bytes to pass over. */
+    /** Records a block in the wanted range, and returns how many bytes to skip. */
     private int note(Found block, NavigableMap<Long, List<Found>> found) throws IOException {
         Block header = block.header();
         if (header.count() == 0) {
@@ -125,7 +125,7 @@ final class SegmentSalvage {
             return block.header();
         }
         long at = block.at() + Block.HEADER_BYTES;
-        // A file that was cut ends anywhere.
+        // A truncated file can end anywhere.
         int length = (int) Math.min(block.header().length(), damaged.size() - at);
         ByteBuffer records = ByteBuffer.allocate(length);
         fill(records, at);
@@ -146,7 +146,7 @@ final class SegmentSalvage {
         return records.values();
     }
 
-    /** Reads from a place in the file into the whole buffer, or as much as there is, and tells how many bytes. */
+    /** Fills the buffer from a file position until the file ends, and returns the number of bytes read. */
     private int fill(ByteBuffer target, long from) throws IOException {
         target.clear();
         int count = 0;

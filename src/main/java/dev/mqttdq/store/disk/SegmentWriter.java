@@ -9,10 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Writes records of other files to a new segment: the same offsets in the same order, with positions of its own. Not
- * thread-safe.
- */
+/** Copies records to a new segment, with the same offsets and new positions. Not thread-safe. */
 final class SegmentWriter implements AutoCloseable {
 
     private static final long COMMIT_BYTES = 4L * 1024 * 1024;
@@ -54,7 +51,7 @@ final class SegmentWriter implements AutoCloseable {
         committedTo = open.endPosition();
     }
 
-    /** Completes the file and forces it to the device; null where there is no record, so that there is to be no file. */
+    /** Completes and fsyncs the file; returns null if there are no records, and so no file is needed. */
     @Nullable
     Segment finish() {
         if (open.length() == 0) {

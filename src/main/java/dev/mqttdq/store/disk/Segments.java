@@ -17,21 +17,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments of a partition in order: appends to the last, reads from all, deletes those of which nothing is left.
+ * The segments of a partition in order: appends to the last, reads from all, and deletes those that are fully settled.
  *
- * <p>A group that does not fill a block goes to the {@link Journal} and stays in memory; when it would fill one with those
- * before, all of them go to a file. So a file gets whole blocks only, each once. Not thread-safe; owned by the partition's
- * thread.
+ * <p>A batch that does not fill a block goes to the {@link Journal} and stays in memory until later batches fill the block. A segment
+ * file therefore gets only whole blocks, each once. Confined to the partition's thread.
  */
 final class Segments {
 
-    /** MVStore keeps a buffer as large as the last write; beyond this, it is rather opened anew. */
+    /** MVStore retains a buffer as large as its last write, so the file is reopened after a larger batch. */
     static final long LARGE_GROUP_BYTES = 1024 * 1024;
 
-    /** What a group takes beside its records, at most. */
+    /** The maximum overhead of a batch. */
     private static final int OVERHEAD_BYTES = 128 * 1024;
 
-    /** So many files that are only read are open at a time. */
+    /** The maximum number of read-only files that are open at a time. */
     private static final int OPEN_READERS = 2;
 
     private final PartitionDirectory directory;
@@ -40,16 +39,16 @@ final class Segments {
     private final TreeMap<Long, Segment> segments = new TreeMap<>();
 
     private final Deque<Segment> readers = new ArrayDeque<>();
-    /** Files whose place another has taken, to be deleted. */
+    /** Segments that a compaction has replaced, to be deleted. */
     private final List<Segment> replaced = new ArrayList<>();
 
     private Totals totals = Totals.NONE;
     private long endOffset;
-    /** The one whose file is written to; it is one of the segments once something is committed. */
+    /** The segment being written. It joins {@link #segments} with its first commit. */
     private @Nullable Segment tail;
-    /** The last segment, where only the journal has its records. */
+    /** The last segment, if only the journal has its records. */
     private @Nullable Segment kept;
-    /** Null where there is none to write to; what is kept may stand in one from before a failure. */
+    /** Null if none is open. The records of {@link #kept} may be in a journal from before a failure. */
     private @Nullable Journal journal;
 
     private @Nullable Block lastRead;
@@ -65,7 +64,7 @@ final class Segments {
         add(segment);
     }
 
-    /** Takes over what only the journal of an earlier process holds; it stays there until it gets into a file. */
+    /** Takes over the records that only an earlier process's journal holds. They stay there until they are written to a segment. */
     void adopt(Block left) {
         adopt(keep(left));
     }
@@ -85,14 +84,14 @@ final class Segments {
         }
     }
 
-    /** Notes how much more is left of a segment, and the size of its file. */
+    /** Updates the unsettled totals and the file size of a segment. */
     private void change(Segment segment, long messages, long bytes) {
         Totals before = segment.left();
         segment.leave(before.messages() + messages, before.bytes() + bytes);
         totals = totals.minus(before).plus(segment.left());
     }
 
-    /** Puts another file in the place of a segment, or nothing. */
+    /** Replaces a segment, or removes it. */
     void replace(Segment segment, @Nullable Segment replacement) {
         remove(segment);
         if (replacement != null) {
@@ -101,7 +100,7 @@ final class Segments {
         }
     }
 
-    /** What is left of each segment that is not written to any more, in order. */
+    /** The live records of each sealed segment, in order. */
     List<Fill> fills() {
         return segments.values().stream()
                 .filter(this::isComplete)
@@ -117,21 +116,18 @@ final class Segments {
         return new Fill(segment.firstOffset(), segmentEnd(segment.firstOffset()), segment.left());
     }
 
-    /** Ends the file that is being written where it is larger than this and hardly anything of it is left. */
+    /** Seals the active segment if it is larger than this and nearly all settled. */
     void sealSparseTail(long bytes) {
         if (tail != null && tail.fileBytes() > bytes && fill(tail).isNearlyEmpty()) {
             sealTail();
         }
     }
 
-    /**
-     * Puts one segment in the place of all of {@code [from, to)}, none of which is written to any more. All of them that it
-     * lacks must be recorded as ended, and forced to the device.
-     */
+    /** Replaces the sealed segments of {@code [from, to)} with a compacted one. The settlements of all omitted records must be durable. */
     void replace(long from, long to, Segment rewritten) {
         rewritten.count(settled);
         rewritten.moveTo(directory.segment(from, to));
-        // From here on the others are forgotten, whether they are deleted or not.
+        // From here on the old segments are unused, even if deleting them fails.
         for (Segment gone : List.copyOf(segments.subMap(from, to).values())) {
             remove(gone);
             gone.close();
@@ -143,7 +139,7 @@ final class Segments {
         deleteReplaced();
     }
 
-    /** Deletes the files that others have taken the place of, once that cannot be undone. */
+    /** Deletes replaced files once their replacement is durable. */
     private void deleteReplaced() {
         if (!replaced.isEmpty()) {
             directory.sync();
@@ -152,7 +148,7 @@ final class Segments {
         }
     }
 
-    /** Counts anew what has not ended in the segment of this offset, if there is one. */
+    /** Recounts the unsettled records of the segment with this offset, if there is one. */
     void recount(long offset) {
         Map.Entry<Long, Segment> entry = segments.floorEntry(offset);
         if (entry != null) {
@@ -170,13 +166,13 @@ final class Segments {
         return entry.getValue();
     }
 
-    /** The offset behind the last that the segment of this one may hold. */
+    /** The end of the offset range of the segment with this offset. */
     long segmentEnd(long offset) {
         Long next = segments.higherKey(offset);
         return next == null ? endOffset : next;
     }
 
-    /** Appending goes on with this offset. */
+    /** Sets the offset of the next append. */
     void continueAt(long offset) {
         endOffset = offset;
         if (kept != null && kept.endOffset() < offset) {
@@ -193,17 +189,17 @@ final class Segments {
         return endOffset;
     }
 
-    /** Bytes of all files, the journal among them. */
+    /** The size of all files, including the journal. */
     long fileBytes() {
         return totals.fileBytes() + (journal == null ? 0 : Journal.FILE_BYTES);
     }
 
     /**
-     * Appends messages as one group: all of them are stored when this returns, none when it throws.
+     * Appends a batch: all messages are stored when this returns, and none if it throws.
      *
-     * @param segmentBytes how large a file may become
-     * @param sync whether to force them to the device
-     * @return what the record of each takes, in bytes
+     * @param segmentBytes the maximum size of a file
+     * @param sync whether to fsync
+     * @return the size of each record
      */
     int[] append(List<Append> messages, long now, long segmentBytes, boolean sync) {
         long bytes = messages.stream().mapToLong(Append::bound).sum();
@@ -239,7 +235,7 @@ final class Segments {
         }
     }
 
-    /** Whether a group does not fill the open block, and the journal can take it. */
+    /** Whether a batch fits into both the open block and the journal. */
     private boolean isSmall(@Nullable Block open, long bytes) {
         if (open == null) {
             return bytes < BlockBuilder.FULL_BYTES;
@@ -247,7 +243,7 @@ final class Segments {
         return open.length() + bytes < BlockBuilder.FULL_BYTES && journal != null && journal.hasRoom(bytes);
     }
 
-    /** The records of a group, behind those that only the journal has. */
+    /** The blocks of the records that only the journal has, followed by the batch. */
     private List<Block> blocks(@Nullable Block open, List<Append> messages, long now, int[] sizes) {
         List<Block> blocks = new ArrayList<>();
         BlockBuilder builder = open == null
@@ -264,7 +260,7 @@ final class Segments {
         return blocks;
     }
 
-    /** Adds a group to what only the journal has, which is {@code longer} then. */
+    /** Appends a batch to the journal; {@code longer} is the open block with that batch. */
     private Segment keep(@Nullable Block open, Block longer, boolean sync) {
         if (journal == null) {
             journal = Journal.create(directory);
@@ -286,7 +282,7 @@ final class Segments {
         return kept;
     }
 
-    /** Makes blocks part of a file; among them is what only the journal had. */
+    /** Writes blocks to a segment file, including the records that only the journal had. */
     private void store(Segment target, List<Block> blocks, boolean sync) {
         target.append(blocks, sync);
         Totals moved = Totals.NONE;
@@ -299,7 +295,7 @@ final class Segments {
         change(target, moved.messages(), moved.bytes());
     }
 
-    /** The segment whose file is written to, or the next one where it would become too large. */
+    /** The active segment, or a new one if it would become too large. */
     private Segment openTail(long bytes, long segmentBytes, boolean sync) {
         if (tail != null && tail.fileBytes() + bytes > segmentBytes) {
             sealTail();
@@ -316,7 +312,7 @@ final class Segments {
         return tail;
     }
 
-    /** Gives the last file its final form, with all that the journal holds. */
+    /** Moves the journal's records into the active segment and seals it. */
     private void finishTail() {
         Block open = kept == null ? null : kept.kept();
         if (open != null) {
@@ -334,7 +330,7 @@ final class Segments {
         }
     }
 
-    /** Leaves the last file as it is committed; what comes next begins a new one. */
+    /** Leaves the active segment at its last commit. The next append starts a new one. */
     void abandonTail() {
         Segment abandoned = tail;
         tail = null;
@@ -346,7 +342,7 @@ final class Segments {
         }
     }
 
-    /** The block that holds an offset, or else the next one of its segment; null where there is neither. */
+    /** The block that holds an offset, or else the next one of its segment; null if there is neither. */
     @Nullable
     Block blockFrom(long offset) {
         Block block = lastRead;
@@ -391,7 +387,7 @@ final class Segments {
                 && segments.values().stream().anyMatch(segment -> isConsumed(segment, keptTailBytes));
     }
 
-    /** Deletes the files of which nothing is left; the one being written only when it is larger than this. */
+    /** Deletes fully settled segments; the active one only if it is larger than this. */
     void deleteConsumed(long keptTailBytes) {
         deleteReplaced();
         for (Segment segment : List.copyOf(segments.values())) {
@@ -407,7 +403,7 @@ final class Segments {
                 && (isComplete(segment) || (segment.equals(tail) && segment.fileBytes() > keptTailBytes));
     }
 
-    /** Deletes the first files, of which nothing is left, but never the last: its name tells where the partition goes on. */
+    /** Deletes the leading settled segments, but never the last, whose name records the next offset. */
     void deleteFirstConsumed() {
         while (segments.size() > 1 && segments.firstEntry().getValue().left().messages() == 0) {
             Segment first = segments.firstEntry().getValue();
@@ -416,7 +412,7 @@ final class Segments {
         }
     }
 
-    /** Closes all files; the one being written gets its final form, and all that the journal holds. */
+    /** Moves the journal's records into the active segment, seals it and closes all files. */
     void close() {
         try {
             finishTail();

@@ -13,7 +13,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record on disk of what has ended in a partition. Losing it, or its last writes, only repeats messages.
+ * The checkpoints of a partition's settled offsets. Losing the file, or its last writes, only causes duplicates.
  *
  * <pre>
  * file  settled, 16 KB or as long as its only state
@@ -21,12 +21,11 @@ import org.jspecify.annotations.Nullable;
  *     8  magic "mqdqend" and the version, 2
  *     4  length of the state
  *     8  an offset that the partition had reached; it may have gone further since
- *     n  what has ended, as {@link SettledOffsets} draws it
+ *     n  the settled offsets, as {@link SettledOffsets} encodes them
  *     4  CRC-32C of all of the state before
  * </pre>
  *
- * A state is written over the zeros. Where they are too few, and in a new process, it replaces the file as a
- * {@link WholeFile}. Not thread-safe; owned by the partition's thread.
+ * A state overwrites the zeros. If too few are left, and in a new process, it replaces the file as an {@link AtomicFile}. Not thread-safe; owned by the partition's thread.
  */
 final class SettledStore {
 
@@ -40,13 +39,13 @@ final class SettledStore {
 
     private static final int HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES;
     private static final int CRC_BYTES = Integer.BYTES;
-    /** So that most states take one short write, and no new file. */
+    /** Lets most checkpoints be one short write instead of a new file. */
     private static final int FILE_BYTES = 16 * 1024;
 
     private final PartitionDirectory directory;
     private final Path file;
     private int fileBytes;
-    /** The file of this process; null where the next state is to make another. */
+    /** The file that this process wrote; null if the next checkpoint has to create one. */
     private @Nullable FileChannel channel;
 
     private int position;
@@ -58,15 +57,14 @@ final class SettledStore {
     }
 
     /**
-     * What was written last.
+     * The last checkpoint.
      *
-     * @param settled what has ended
      * @param endOffset an offset that the partition had reached
-     * @param last whether there was surely none after it
+     * @param last whether it is certain that no later checkpoint was written
      */
     record State(SettledOffsets settled, long endOffset, boolean last) {
 
-        /** For where nothing tells what has ended. */
+        /** The state if no checkpoint can be read. */
         static State unknown() {
             return new State(new SettledOffsets(0), 0, false);
         }
@@ -76,7 +74,7 @@ final class SettledStore {
         return file;
     }
 
-    /** @throws StorageException of kind CORRUPT where the file is damaged, of kind NEWER where a version to come wrote it */
+    /** @throws StorageException of kind CORRUPT if the file is corrupt, or NEWER if it has a newer format */
     State read() {
         byte[] all = PartitionDirectory.read(file);
         fileBytes = all == null ? 0 : all.length;
@@ -117,7 +115,7 @@ final class SettledStore {
         return state == null ? incomplete(null) : state;
     }
 
-    /** The last write was cut short, or the file is damaged. */
+    /** The last write was torn, or the file is corrupt. */
     private State incomplete(@Nullable State before) {
         if (before == null) {
             throw new StorageException(Kind.CORRUPT, file + " is corrupt");
@@ -125,7 +123,7 @@ final class SettledStore {
         return new State(before.settled(), before.endOffset(), false);
     }
 
-    /** Records the state; forced to the device where asked, also as the state of this directory. */
+    /** Writes a checkpoint. With {@code sync}, the file and its directory entry are fsynced. */
     void write(SettledOffsets settled, long endOffset, boolean sync) {
         ByteBuffer state = encode(settled, endOffset);
         try {
@@ -136,7 +134,7 @@ final class SettledStore {
                 add(open, state, sync);
             }
         } catch (IOException e) {
-            // Nothing is to follow a state that was cut short.
+            // No checkpoint may follow a torn one.
             close();
             throw DiskErrors.of("cannot write", file, e);
         }
