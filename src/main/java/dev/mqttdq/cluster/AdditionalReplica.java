@@ -3,7 +3,7 @@ package dev.mqttdq.cluster;
 import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.lifecycle.DrainReport;
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.ScaleDown;
@@ -145,7 +145,7 @@ final class AdditionalReplica extends Replica {
     }
 
     private @Nullable String leftover(DrainReport report) {
-        long messages = report.all().mapToLong(Remains::remaining).sum();
+        long messages = report.all().mapToLong(Progress::remaining).sum();
         long dead = deadLetters.values().stream().mapToLong(Long::longValue).sum();
         long sessions = report.all().filter(part -> !part.sessionEnded()).count();
         return messages + dead + sessions == 0

@@ -1,6 +1,6 @@
 package dev.mqttdq.cluster;
 
-import dev.mqttdq.queues.Entrance;
+import dev.mqttdq.queues.PeerListenerEndpoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +16,7 @@ public record QueueNode(
         String instance,
         boolean queues,
         List<String> leaving,
-        @Nullable Entrance entrance) {
+        @Nullable PeerListenerEndpoint entrance) {
 
     /** Where an instance answers, on the port of its REST API, and nobody but another one. */
     public static final String PATH = "/api/v5/queues/node";

@@ -6,7 +6,7 @@ import dev.mqttdq.config.ServerAddress;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.queues.Entrance;
+import dev.mqttdq.queues.PeerListenerEndpoint;
 import dev.mqttdq.queues.Instances;
 import dev.mqttdq.queues.Instances.Owner;
 import dev.mqttdq.queues.Instances.Request;
@@ -170,7 +170,7 @@ final class QueuePeers extends RemoteQueues {
     }
 
     @Override
-    public List<Entrance> entrances(String queue) {
+    public List<PeerListenerEndpoint> entrances(String queue) {
         View now = view;
         ServerAddress owner = now.peers().isEmpty() ? null : Instances.owner(queue, now.peers());
         return now.others().entrySet().stream()

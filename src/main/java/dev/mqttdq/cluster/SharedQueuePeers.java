@@ -4,7 +4,7 @@ import dev.mqttdq.config.ClusterSettings;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.queues.Entrance;
+import dev.mqttdq.queues.PeerListenerEndpoint;
 import dev.mqttdq.queues.Instances.Owner;
 import dev.mqttdq.queues.Instances.Request;
 import dev.mqttdq.queues.QueueRegistry;
@@ -40,7 +40,7 @@ final class SharedQueuePeers extends RemoteQueues {
     private final QueueRegistry registry;
     private final EventLoop loop;
     private final CoalescedTask polling;
-    private final Map<Member, Entrance> entrances = new ConcurrentHashMap<>();
+    private final Map<Member, PeerListenerEndpoint> entrances = new ConcurrentHashMap<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
     SharedQueuePeers(
@@ -82,7 +82,7 @@ final class SharedQueuePeers extends RemoteQueues {
     }
 
     private void polled(Member peer, QueueNode node) {
-        Entrance entrance = node.entrance();
+        PeerListenerEndpoint entrance = node.entrance();
         if (entrance != null
                 && !node.instance().equals(self.instance())
                 && !entrance.equals(entrances.put(peer, entrance))) {
@@ -122,7 +122,7 @@ final class SharedQueuePeers extends RemoteQueues {
 
     /** Without a known owner, consumers wait at all peers. That also serves them while this instance is cut off from the engine. */
     @Override
-    public List<Entrance> entrances(String queue) {
+    public List<PeerListenerEndpoint> entrances(String queue) {
         return registry.serving(queue)
                 .map(definition -> {
                     Member owner = ownership.owner(engine.queueLog(definition.id()));

@@ -1,7 +1,7 @@
 package dev.mqttdq.cluster;
 
 import dev.mqttdq.lifecycle.DrainReport;
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.ScaleDown;
 import java.time.Duration;
@@ -69,7 +69,7 @@ final class ShutdownDrain {
 
     private boolean transferQueues(DrainReport report) {
         boolean progress = false;
-        for (Remains queue : report.queues()) {
+        for (Progress queue : report.queues()) {
             // The session ends only after the new owner has subscribed.
             if (queue.sessionEnded() && queue.remaining() > 0) {
                 progress |= transfer.moveBatch(queue.name());

@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  * @param bridges the draining and drained bridges, sorted by name; empty while serving
  * @param queues the same for message queues
  */
-public record DrainReport(State state, List<Remains> bridges, List<Remains> queues) {
+public record DrainReport(State state, List<Progress> bridges, List<Progress> queues) {
 
     public DrainReport {
         bridges = List.copyOf(bridges);
         queues = List.copyOf(queues);
     }
 
-    public Stream<Remains> all() {
+    public Stream<Progress> all() {
         return Stream.concat(bridges.stream(), queues.stream());
     }
 
@@ -48,7 +48,7 @@ public record DrainReport(State state, List<Remains> bridges, List<Remains> queu
      * @param sessionEnded whether all messages of the broker session are stored, and the session is ended
      * @param reason why the drain is incomplete; null if it is complete
      */
-    public record Remains(
+    public record Progress(
             String name,
             LogId directory,
             long remaining,

@@ -1,6 +1,6 @@
 package dev.mqttdq.lifecycle;
 
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.message.Labelled;
 import java.util.List;
 
@@ -22,5 +22,5 @@ public interface Drainable {
     boolean isServing();
 
     /** The progress of those that are draining or drained, sorted by name. */
-    List<Remains> remains();
+    List<Progress> remains();
 }

@@ -7,7 +7,7 @@ import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.ingress.session.SessionEnds;
 import dev.mqttdq.ingress.session.SessionStore;
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.ParallelTasks;
@@ -545,7 +545,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     }
 
     @Override
-    public List<Remains> remains() {
+    public List<Progress> remains() {
         return wanted().filter(Managed::isDraining).map(Managed::remains).toList();
     }
 

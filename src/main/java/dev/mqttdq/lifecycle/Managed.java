@@ -2,7 +2,7 @@ package dev.mqttdq.lifecycle;
 
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.IngressState.Presence;
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.store.LogId;
@@ -272,11 +272,11 @@ return storage;
         return draining || session.subscribed() || session.problem() != null;
     }
 
-    final Remains remains() {
+    final Progress remains() {
         R present = running;
         if (present == null) {
             String why = problem == null || isOpening() ? "it is starting" : "it cannot start: " + problem;
-            return new Remains(name(), directory(), counted(), false, why);
+            return new Progress(name(), directory(), counted(), false, why);
         }
         IngressState session = present.session();
         boolean sessionEnded = session.presence() == Presence.LEFT;
@@ -285,7 +285,7 @@ return storage;
                         sessionEnded ? null : session.whyNotLeft(), remaining == 0 ? null : present.whyRemaining())
                 .filter(Objects::nonNull)
                 .collect(Collectors.joining("; "));
-        return new Remains(name(), directory(), remaining, sessionEnded, reason.isEmpty() ? null : reason);
+        return new Progress(name(), directory(), remaining, sessionEnded, reason.isEmpty() ? null : reason);
     }
 
     final void saveCounters() {

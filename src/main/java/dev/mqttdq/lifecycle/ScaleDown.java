@@ -1,6 +1,6 @@
 package dev.mqttdq.lifecycle;
 
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.Drainable.Kind;
 import dev.mqttdq.loop.EventLoop;
@@ -68,7 +68,7 @@ public class ScaleDown implements AutoCloseable {
         }
     }
 
-    private static void warn(Remains part) {
+    private static void warn(Progress part) {
         log.warn(
                 "{}: not drained in time: {} messages remain in {}{}: {}",
                 part.name(),
@@ -79,13 +79,13 @@ public class ScaleDown implements AutoCloseable {
     }
 
     public DrainReport report() {
-        List<Remains> bridges = remains(Kind.BRIDGE);
-        List<Remains> queues = remains(Kind.QUEUE);
+        List<Progress> bridges = remains(Kind.BRIDGE);
+        List<Progress> queues = remains(Kind.QUEUE);
         DrainReport counted = new DrainReport(State.SERVING, bridges, queues);
         return new DrainReport(state(counted), bridges, queues);
     }
 
-    private List<Remains> remains(Kind kind) {
+    private List<Progress> remains(Kind kind) {
         return parts.stream()
                 .filter(part -> part.kind() == kind)
                 .flatMap(part -> part.remains().stream())
@@ -97,7 +97,7 @@ public class ScaleDown implements AutoCloseable {
         if (!asked || allResumed) {
             return State.SERVING;
         }
-        if (remains.all().allMatch(Remains::drained)) {
+        if (remains.all().allMatch(Progress::drained)) {
             return State.DRAINED;
         }
         return nanoTime.getAsLong() - deadlineNanos < 0 ? State.DRAINING : State.EXPIRED;

@@ -52,7 +52,7 @@ public interface Instances {
     }
 
     /** The peers that may hold messages of a queue: its owner and its former owners. */
-    List<Entrance> entrances(String queue);
+    List<PeerListenerEndpoint> entrances(String queue);
 
     /** Whether another instance has queues. */
     boolean haveQueues();

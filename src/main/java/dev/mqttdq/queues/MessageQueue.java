@@ -99,7 +99,7 @@ final class MessageQueue implements Running {
         dispatcher = new Dispatcher(
                 settings,
                 store,
-                new Dispatcher.Surroundings(
+                new Dispatcher.Context(
                         loop,
                         runtime.wallClock(),
                         context.network().random(),

@@ -1,7 +1,7 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.egress.DeadLetters;
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -29,18 +29,18 @@ final class QueueDrain {
     }
 
     /** Extends the progress of the unsubscribing queues with the local queues whose handover is incomplete. */
-    List<Remains> progress(List<Remains> unsubscribing, Stream<ManagedQueue> local) {
+    List<Progress> progress(List<Progress> unsubscribing, Stream<ManagedQueue> local) {
         if (!requested || !instances.haveOwners()) {
             return unsubscribing;
         }
-        Map<String, Remains> byName =
-                unsubscribing.stream().collect(Collectors.toMap(Remains::name, Function.identity()));
+        Map<String, Progress> byName =
+                unsubscribing.stream().collect(Collectors.toMap(Progress::name, Function.identity()));
         return local.map(queue -> progress(queue, byName.get(queue.name()))).toList();
     }
 
-    private static Remains progress(ManagedQueue queue, @Nullable Remains unsubscribing) {
+    private static Progress progress(ManagedQueue queue, @Nullable Progress unsubscribing) {
         if (unsubscribing == null) {
-            return new Remains(
+            return new Progress(
                     queue.name(),
                     queue.directory(),
                     queue.view().stats().messages(),
@@ -50,7 +50,7 @@ final class QueueDrain {
         DeadLetters letters = queue.deadLetters();
         long count = letters == null ? 0 : letters.count();
         return unsubscribing.drained() && count > 0
-                ? new Remains(
+                ? new Progress(
                         queue.name(),
                         queue.directory(),
                         count,

@@ -10,7 +10,7 @@ import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.QueueContents;
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.loop.BackOff;
@@ -332,7 +332,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public List<Remains> remains() {
+    public List<Progress> remains() {
         return drain.progress(super.remains(), here());
     }
 

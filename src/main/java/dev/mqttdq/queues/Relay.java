@@ -65,7 +65,7 @@ final class Relay implements SessionListener<SubscribingConnection>, MessageList
 
     /** Connects with a user name that is unique at the peer. All connections to one peer share a connection log. */
     Relay(
-            Entrance entrance,
+            PeerListenerEndpoint entrance,
             String username,
             Wish wish,
             ConnectionLog changes,

@@ -131,7 +131,7 @@ final class Subscriptions {
 
         private final QueueTopic topic;
         private final Subscriber subscriber;
-        private final Map<Entrance, Relay> relays = new HashMap<>();
+        private final Map<PeerListenerEndpoint, Relay> relays = new HashMap<>();
         private Runnable detach = () -> {};
 
         Subscription(QueueTopic topic, Subscriber subscriber) {
@@ -155,7 +155,7 @@ final class Subscriptions {
         }
 
         /** Replaces the peers that it receives from. */
-        private void relayFrom(List<Entrance> wanted) {
+        private void relayFrom(List<PeerListenerEndpoint> wanted) {
             relays.forEach((entrance, relay) -> {
                 if (!wanted.contains(entrance)) {
                     relay.end();
@@ -165,11 +165,11 @@ final class Subscriptions {
             wanted.forEach(entrance -> relays.computeIfAbsent(entrance, this::relay));
         }
 
-        private Relay relay(Entrance entrance) {
+        private Relay relay(PeerListenerEndpoint entrance) {
             relayed++;
             ConnectionLog changes =
                     logs.computeIfAbsent(entrance.address(), address -> new ConnectionLog("Queue relay", nanoTime));
-            String username = Entrance.USERNAMES + node + "/" + relayed;
+            String username = PeerListenerEndpoint.USERNAMES + node + "/" + relayed;
             Wish wish = new Wish(topic, subscriber, Objects.requireNonNull(subscriber.capacity()));
             return new Relay(entrance, username, wish, changes, network, nanoTime);
         }

@@ -2,7 +2,7 @@ package dev.mqttdq.api;
 
 import dev.mqttdq.cluster.Membership;
 import dev.mqttdq.lifecycle.DrainReport;
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.ScaleDown;
 import dev.mqttdq.store.LogId;
@@ -13,9 +13,9 @@ import java.util.List;
 /** An instance whose one bridge never empties, while its one message queue is empty; leaves or stays as a test says. */
 final class FakeDrain extends ScaleDown implements Membership {
 
-    private static final Remains BRIDGE =
-            new Remains("to-cloud", new LogId("/data/queues/to-cloud"), 7, true, "remote not connected: refused");
-    private static final Remains QUEUE = new Remains("orders", new LogId("/data/message_queues/1"), 0, true, null);
+    private static final Progress BRIDGE =
+            new Progress("to-cloud", new LogId("/data/queues/to-cloud"), 7, true, "remote not connected: refused");
+    private static final Progress QUEUE = new Progress("orders", new LogId("/data/message_queues/1"), 0, true, null);
 
     private final List<Duration> calls = new ArrayList<>();
     private boolean leaving;

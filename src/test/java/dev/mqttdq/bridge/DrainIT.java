@@ -3,7 +3,7 @@ package dev.mqttdq.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.ScaleDown;
 import dev.mqttdq.testkit.BridgeStats;
@@ -118,7 +118,7 @@ class DrainIT {
                 service.bean(ScaleDown.class).drain(SHORT);
                 awaitState(service, State.EXPIRED);
 
-                Remains remains = awaitReason(service, "remote not connected");
+                Progress remains = awaitReason(service, "remote not connected");
                 assertThat(remains.remaining()).isEqualTo(200);
                 assertThat(remains.drained()).isFalse();
                 await("warning")
@@ -247,7 +247,7 @@ class DrainIT {
     }
 
     /** Waits until this is why something remains of the only bridge. */
-    private static Remains awaitReason(InProcessService service, String reason) {
+    private static Progress awaitReason(InProcessService service, String reason) {
         return await(reason)
                 .until(
                         () -> service.bean(ScaleDown.class).report().bridges().get(0),

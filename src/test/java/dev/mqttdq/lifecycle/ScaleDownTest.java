@@ -2,7 +2,7 @@ package dev.mqttdq.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException.Kind;
@@ -50,8 +50,8 @@ class ScaleDownTest {
         }
 
         @Override
-        public List<Remains> remains() {
-            return draining ? List.of(new Remains(kind.name(), new LogId("."), remaining, true, null)) : List.of();
+        public List<Progress> remains() {
+            return draining ? List.of(new Progress(kind.name(), new LogId("."), remaining, true, null)) : List.of();
         }
     }
 
@@ -70,8 +70,8 @@ class ScaleDownTest {
 
         DrainReport report = drain.report();
         assertThat(report.state()).isEqualTo(State.DRAINED);
-        assertThat(report.bridges()).extracting(Remains::name).containsExactly("BRIDGE");
-        assertThat(report.queues()).extracting(Remains::name).containsExactly("QUEUE");
+        assertThat(report.bridges()).extracting(Progress::name).containsExactly("BRIDGE");
+        assertThat(report.queues()).extracting(Progress::name).containsExactly("QUEUE");
     }
 
     @Test

@@ -50,7 +50,7 @@ final class DispatchFixture {
         dispatcher = new Dispatcher(
                 settings,
                 store,
-                new Dispatcher.Surroundings(
+                new Dispatcher.Context(
                         loop,
                         () -> now,
                         new Random(7),

@@ -10,7 +10,7 @@ import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.egress.DeadLetters;
 import dev.mqttdq.ingress.session.SessionStore;
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
@@ -222,7 +222,7 @@ class QueueManagerTest {
     private void awaitDraining(String... queues) {
         await().atMost(Duration.ofSeconds(60))
                 .untilAsserted(() ->
-                        assertThat(manager.remains()).extracting(Remains::name).containsExactlyInAnyOrder(queues));
+                        assertThat(manager.remains()).extracting(Progress::name).containsExactlyInAnyOrder(queues));
     }
 
     private void write(String queues) {

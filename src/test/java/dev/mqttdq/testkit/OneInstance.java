@@ -3,7 +3,7 @@ package dev.mqttdq.testkit;
 import dev.mqttdq.config.MessageQueueSettings;
 import dev.mqttdq.egress.DeadLetter;
 import dev.mqttdq.message.BridgeMessage;
-import dev.mqttdq.queues.Entrance;
+import dev.mqttdq.queues.PeerListenerEndpoint;
 import dev.mqttdq.queues.Instances;
 import dev.mqttdq.queues.Instances.Destination;
 import java.util.List;
@@ -24,7 +24,7 @@ public class OneInstance implements Instances {
     }
 
     @Override
-    public List<Entrance> entrances(String queue) {
+    public List<PeerListenerEndpoint> entrances(String queue) {
         return List.of();
     }
 

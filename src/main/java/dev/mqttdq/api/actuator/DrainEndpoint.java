@@ -4,7 +4,7 @@ import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.Membership;
 import dev.mqttdq.cluster.Membership.Outlook;
 import dev.mqttdq.lifecycle.DrainReport;
-import dev.mqttdq.lifecycle.DrainReport.Remains;
+import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.ScaleDown;
 import java.time.Duration;
 import java.util.List;
@@ -67,7 +67,7 @@ class DrainEndpoint {
                 .putPOJO("queues", left("queue", report.queues()));
     }
 
-    private static List<ObjectNode> left(String kind, List<Remains> all) {
+    private static List<ObjectNode> left(String kind, List<Progress> all) {
         return all.stream()
                 .map(remains -> PluginApi.object()
                         .put(kind, remains.name())

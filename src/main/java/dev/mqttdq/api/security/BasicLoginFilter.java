@@ -1,9 +1,9 @@
 package dev.mqttdq.api.security;
 
 import dev.mqttdq.api.ApiErrors;
-import dev.mqttdq.login.Logins;
-import dev.mqttdq.login.Logins.Attempt;
-import dev.mqttdq.login.Logins.Outcome;
+import dev.mqttdq.login.PasswordAuthenticator;
+import dev.mqttdq.login.PasswordAuthenticator.Attempt;
+import dev.mqttdq.login.PasswordAuthenticator.Outcome;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
 import io.micrometer.core.instrument.Counter;
@@ -32,7 +32,7 @@ import org.springframework.security.web.context.RequestAttributeSecurityContextR
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * HTTP Basic (RFC 7617) over {@link Logins}. A login that has to wait, for the slow hash or because it is refused, keeps no
+ * HTTP Basic (RFC 7617) over {@link PasswordAuthenticator}. A login that has to wait, for the slow hash or because it is refused, keeps no
  * thread meanwhile.
  */
 final class BasicLoginFilter extends OncePerRequestFilter {
@@ -44,13 +44,13 @@ final class BasicLoginFilter extends OncePerRequestFilter {
     private static final long PATIENCE_SECONDS = 10;
 
     private final UserDetailsService users;
-    private final Logins logins;
+    private final PasswordAuthenticator logins;
     private final Counter refused;
     private final RepeatedWarning warning;
     private final BasicAuthenticationConverter basic = new BasicAuthenticationConverter();
     private final RequestAttributeSecurityContextRepository contexts = new RequestAttributeSecurityContextRepository();
 
-    BasicLoginFilter(UserDetailsService users, Logins logins, Counter refused, RepeatedWarning warning) {
+    BasicLoginFilter(UserDetailsService users, PasswordAuthenticator logins, Counter refused, RepeatedWarning warning) {
         this.users = users;
         this.logins = logins;
         this.refused = refused;

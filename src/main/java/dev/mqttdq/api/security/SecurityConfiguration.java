@@ -4,7 +4,7 @@ import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.NodeCodec;
 import dev.mqttdq.cluster.PeerAccess;
 import dev.mqttdq.cluster.QueueNode;
-import dev.mqttdq.login.Logins;
+import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.store.Catalog;
 import io.micrometer.core.instrument.Counter;
@@ -73,8 +73,8 @@ public class SecurityConfiguration {
             LongSupplier nanoTime) {
         String forwarded = PluginApi.ROOT + "/(queue|queues|message_queues)(/.*)?"
                 + (catalog.isShared() ? "|" + PluginApi.BASE + "/(bridges|orphans)/.+" : "");
-        Logins logins = new Logins(
-                "api-login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), nanoTime, Logins.DELAY);
+        PasswordAuthenticator logins = new PasswordAuthenticator(
+                "api-login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), nanoTime, PasswordAuthenticator.DELAY);
         UserDetailsService users = withViewer(operators, environment);
         Counter refused = Counter.builder("mqtt_dq_api_refused_logins")
                 .description("HTTP authentication failures")

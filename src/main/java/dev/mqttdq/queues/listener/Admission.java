@@ -1,6 +1,6 @@
 package dev.mqttdq.queues.listener;
 
-import dev.mqttdq.login.Logins;
+import dev.mqttdq.login.PasswordAuthenticator;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.group.ChannelGroup;
@@ -49,7 +49,7 @@ final class Admission {
                 strangers.remove(oldest);
             }
             strangers.put(
-                    channel, Logins.network(channel.remoteAddress().getAddress().getHostAddress()));
+                    channel, PasswordAuthenticator.network(channel.remoteAddress().getAddress().getHostAddress()));
             all.add(channel);
         }
         if (oldest != null) {

@@ -1,6 +1,6 @@
 package dev.mqttdq.queues.listener;
 
-import dev.mqttdq.queues.Entrance;
+import dev.mqttdq.queues.PeerListenerEndpoint;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +17,7 @@ record ClientName(@Nullable String username, String clientId) {
     }
 
     static boolean isInstance(@Nullable String username) {
-        return username != null && username.startsWith(Entrance.USERNAMES);
+        return username != null && username.startsWith(PeerListenerEndpoint.USERNAMES);
     }
 
     /** As it stands in the log. */

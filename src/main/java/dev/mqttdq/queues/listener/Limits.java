@@ -1,6 +1,6 @@
 package dev.mqttdq.queues.listener;
 
-import dev.mqttdq.login.Logins;
+import dev.mqttdq.login.PasswordAuthenticator;
 import java.time.Duration;
 
 /**
@@ -56,6 +56,6 @@ public record Limits(
             256 * KIB,
             64L * KIB * KIB,
             Duration.ofSeconds(30),
-            Logins.DELAY,
+            PasswordAuthenticator.DELAY,
             Duration.ofSeconds(2));
 }

@@ -1,6 +1,6 @@
 package dev.mqttdq.queues.listener;
 
-import dev.mqttdq.login.Logins;
+import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.queues.QueueSubscriptions;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.DuplexChannel;
@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 record ListenerContext(
         QueueSubscriptions subscriptions,
         Supplier<Access> access,
-        Logins logins,
+        PasswordAuthenticator logins,
         ConcurrentMap<ClientName, ClientHandler> clients,
         Admission admission,
         UnsentBytes unsent,

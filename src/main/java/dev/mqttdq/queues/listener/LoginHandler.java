@@ -1,8 +1,8 @@
 package dev.mqttdq.queues.listener;
 
 import dev.mqttdq.config.Secret;
-import dev.mqttdq.login.Logins.Attempt;
-import dev.mqttdq.login.Logins.Outcome;
+import dev.mqttdq.login.PasswordAuthenticator.Attempt;
+import dev.mqttdq.login.PasswordAuthenticator.Outcome;
 import dev.mqttdq.queues.listener.QueueSubscription.Options;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;

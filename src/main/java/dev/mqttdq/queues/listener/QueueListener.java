@@ -4,12 +4,12 @@ import dev.mqttdq.config.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.Secret;
 import dev.mqttdq.config.ServerAddress;
-import dev.mqttdq.login.Logins;
+import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.mqtt.SessionSettings;
-import dev.mqttdq.queues.Entrance;
+import dev.mqttdq.queues.PeerListenerEndpoint;
 import dev.mqttdq.queues.QueueSubscriptions;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -94,7 +94,7 @@ public final class QueueListener implements SmartLifecycle {
         context = new ListenerContext(
                 subscriptions,
                 () -> access,
-                new Logins(
+                new PasswordAuthenticator(
                         "queue-listener-login",
                         PasswordEncoderFactories.createDelegatingPasswordEncoder(),
                         environment.nanoTime(),
@@ -118,11 +118,11 @@ public final class QueueListener implements SmartLifecycle {
     }
 
     /** How other instances get in, which know this one by that host; null while nobody does. */
-    public @Nullable Entrance entrance(String host) {
+    public @Nullable PeerListenerEndpoint entrance(String host) {
         ListenerSocket open = socket;
         return open == null
                 ? null
-                : new Entrance(new ServerAddress(host, open.port()), open.certificates(), ofInstances);
+                : new PeerListenerEndpoint(new ServerAddress(host, open.port()), open.certificates(), ofInstances);
     }
 
     /** Whether it has done once what the settings want, or has found that it cannot. */

@@ -6,7 +6,7 @@ import dev.mqttdq.config.MessageQueueSettings.TopicForm;
 import dev.mqttdq.config.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.Secret;
-import dev.mqttdq.login.Logins;
+import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.mqtt.Network;
 import dev.mqttdq.queues.QueueSubscriptions.Answer;
@@ -40,7 +40,7 @@ class DeliveryWindowTest {
     private final ListenerContext context = new ListenerContext(
             queues,
             () -> NOBODY,
-            new Logins("login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), () -> 0, Duration.ZERO),
+            new PasswordAuthenticator("login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), () -> 0, Duration.ZERO),
             new ConcurrentHashMap<>(),
             new Admission(Limits.DEFAULT, reports, meters),
             new UnsentBytes(Long.MAX_VALUE),

@@ -1,12 +1,12 @@
 package dev.mqttdq.login;
 
-import static dev.mqttdq.login.Logins.Outcome.ADMITTED;
-import static dev.mqttdq.login.Logins.Outcome.TOO_MANY_FAILURES;
-import static dev.mqttdq.login.Logins.Outcome.WRONG;
+import static dev.mqttdq.login.PasswordAuthenticator.Outcome.ADMITTED;
+import static dev.mqttdq.login.PasswordAuthenticator.Outcome.TOO_MANY_FAILURES;
+import static dev.mqttdq.login.PasswordAuthenticator.Outcome.WRONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.login.Logins.Attempt;
-import dev.mqttdq.login.Logins.Outcome;
+import dev.mqttdq.login.PasswordAuthenticator.Attempt;
+import dev.mqttdq.login.PasswordAuthenticator.Outcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.security.crypto.password.PasswordEncoder;
 
-class LoginsTest {
+class PasswordAuthenticatorTest {
 
     private static final String HERE = "10.0.0.1";
     private static final String ELSEWHERE = "10.0.0.2";
@@ -26,7 +26,7 @@ class LoginsTest {
 
     private final AtomicLong nanos = new AtomicLong();
     private final SlowHash hash = new SlowHash();
-    private final Logins logins = new Logins("login", hash, nanos::get, Duration.ZERO);
+    private final PasswordAuthenticator logins = new PasswordAuthenticator("login", hash, nanos::get, Duration.ZERO);
 
     /** Counts how often it was asked, and answers when it is let. */
     private static final class SlowHash implements PasswordEncoder {
@@ -92,45 +92,45 @@ class LoginsTest {
     void remembersAPasswordWhileItsUserIsConnectedAndAWhileLonger() {
         login("secret", HERE);
         logins.connected("worker");
-        nanos.addAndGet(RightPasswords.MEMORY.multipliedBy(10).toNanos());
+        nanos.addAndGet(CredentialCache.MEMORY.multipliedBy(10).toNanos());
         login("secret", HERE);
         assertThat(hash.asked).hasValue(1);
 
         logins.disconnected("worker");
-        nanos.addAndGet(RightPasswords.MEMORY.toNanos() - 1);
+        nanos.addAndGet(CredentialCache.MEMORY.toNanos() - 1);
         login("secret", HERE);
         assertThat(hash.asked).hasValue(1);
 
-        nanos.addAndGet(RightPasswords.MEMORY.toNanos());
+        nanos.addAndGet(CredentialCache.MEMORY.toNanos());
         login("secret", HERE);
         assertThat(hash.asked).hasValue(2);
     }
 
     @Test
     void hashesNoMoreGuessesThanAllowedInAMinute() {
-        guess(WrongPasswords.ALLOWED + 10, HERE);
+        guess(LoginThrottle.ALLOWED + 10, HERE);
 
-        assertThat(hash.asked).hasValue(WrongPasswords.ALLOWED);
+        assertThat(hash.asked).hasValue(LoginThrottle.ALLOWED);
         assertThat(login("secret", HERE)).isEqualTo(TOO_MANY_FAILURES);
 
-        nanos.addAndGet(WrongPasswords.MEMORY.toNanos());
+        nanos.addAndGet(LoginThrottle.MEMORY.toNanos());
         assertThat(login("secret", HERE)).isEqualTo(ADMITTED);
     }
 
     @Test
     void refusesGuessesAtMadeUpNamesInTheSameWords() {
-        List<Outcome> outcomes = IntStream.rangeClosed(0, WrongPasswords.ALLOWED)
+        List<Outcome> outcomes = IntStream.rangeClosed(0, LoginThrottle.ALLOWED)
                 .mapToObj(i -> logins.check(new Attempt("nobody", "guess" + i, HERE), null)
                         .join())
                 .toList();
 
-        assertThat(outcomes.subList(0, WrongPasswords.ALLOWED)).containsOnly(WRONG);
+        assertThat(outcomes.subList(0, LoginThrottle.ALLOWED)).containsOnly(WRONG);
         assertThat(outcomes).endsWith(TOO_MANY_FAILURES);
     }
 
     @Test
     void takesTheSameWrongPasswordForOneGuess() {
-        for (int i = 0; i <= WrongPasswords.ALLOWED; i++) {
+        for (int i = 0; i <= LoginThrottle.ALLOWED; i++) {
             assertThat(login("old one", HERE)).isEqualTo(WRONG);
         }
 
@@ -140,7 +140,7 @@ class LoginsTest {
 
     @Test
     void harmsNobodyElsewhereByGuesses() {
-        guess(WrongPasswords.ALLOWED, HERE);
+        guess(LoginThrottle.ALLOWED, HERE);
 
         assertThat(login("secret", ELSEWHERE)).isEqualTo(ADMITTED);
     }
@@ -149,7 +149,7 @@ class LoginsTest {
     void harmsNobodyByGuessesWhoWasLetInFromTheSameAddress() {
         login("secret", HERE);
 
-        guess(WrongPasswords.ALLOWED * 2, HERE);
+        guess(LoginThrottle.ALLOWED * 2, HERE);
 
         assertThat(login("secret", HERE)).isEqualTo(ADMITTED);
         assertThat(hash.asked).hasValue(1);
@@ -157,7 +157,7 @@ class LoginsTest {
 
     @Test
     void countsAnIpv6NetworkAsOneAddress() {
-        for (int i = 0; i < WrongPasswords.ALLOWED; i++) {
+        for (int i = 0; i < LoginThrottle.ALLOWED; i++) {
             login("guess" + i, "2001:db8:0:1:0:0:0:" + i);
         }
 
@@ -187,9 +187,9 @@ class LoginsTest {
     void checksAPlainPasswordAtOnceAlsoAfterALongTime() {
         Attempt attempt = new Attempt("worker", "secret", HERE);
         assertThat(logins.check(attempt, "{noop}secret")).isCompletedWithValue(ADMITTED);
-        nanos.addAndGet(RightPasswords.MEMORY.toNanos());
+        nanos.addAndGet(CredentialCache.MEMORY.toNanos());
 
-        for (int i = 0; i <= WrongPasswords.ALLOWED; i++) {
+        for (int i = 0; i <= LoginThrottle.ALLOWED; i++) {
             logins.check(new Attempt("worker", "guess" + i, HERE), "{noop}secret")
                     .join();
         }

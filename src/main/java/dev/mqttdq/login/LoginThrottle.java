@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  * guess, so that a client that tries its old one for ever uses up nothing. Bounded: of many sources, those are forgotten that
  * were quiet for longest. Thread-safe.
  */
-final class WrongPasswords {
+final class LoginThrottle {
 
     static final int ALLOWED = 20;
     static final Duration MEMORY = Duration.ofMinutes(1);
@@ -29,7 +29,7 @@ final class WrongPasswords {
         }
     };
 
-    WrongPasswords(LongSupplier nanoTime) {
+    LoginThrottle(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 

@@ -25,8 +25,8 @@ import org.springframework.security.crypto.password.PasswordEncoder;
 /**
  * Checks passwords at one door of the service.
  *
- * <p>The slow hash is needed once for each password that is right ({@link RightPasswords}), never for a user that does not
- * exist, and for at most {@value WrongPasswords#ALLOWED} wrong ones a minute of a user from an address. It takes no more than half
+ * <p>The slow hash is needed once for each password that is right ({@link CredentialCache}), never for a user that does not
+ * exist, and for at most {@value LoginThrottle#ALLOWED} wrong ones a minute of a user from an address. It takes no more than half
  * of the processors, serves the addresses in turn, and skips who is gone.
  *
  * <p>A refusal comes a moment after the question whatever its reason, so that it does not tell which users there are. A user
@@ -35,7 +35,7 @@ import org.springframework.security.crypto.password.PasswordEncoder;
  *
  * <p>Thread-safe; nothing here waits.
  */
-public final class Logins {
+public final class PasswordAuthenticator {
 
     /** As long as a refusal is put off. */
     public static final Duration DELAY = Duration.ofSeconds(1);
@@ -48,10 +48,10 @@ public final class Logins {
     private final LongSupplier nanoTime;
     private final long delayNanos;
     private final SecretKeySpec key;
-    private final RightPasswords right;
-    private final WrongPasswords ofUsers;
+    private final CredentialCache right;
+    private final LoginThrottle ofUsers;
     /** Apart, so that made-up names crowd out no real ones. */
-    private final WrongPasswords ofNobody;
+    private final LoginThrottle ofNobody;
 
     private final FairQueue<Check> waiting = new FairQueue<>(WAITING);
     private final ThreadPoolExecutor threads;
@@ -61,16 +61,16 @@ public final class Logins {
      * @param nanoTime a monotonic clock, as {@link System#nanoTime}
      * @param delay {@link #DELAY}, or what a test likes better
      */
-    public Logins(String threadName, PasswordEncoder passwords, LongSupplier nanoTime, Duration delay) {
+    public PasswordAuthenticator(String threadName, PasswordEncoder passwords, LongSupplier nanoTime, Duration delay) {
         this.passwords = passwords;
         this.nanoTime = nanoTime;
         delayNanos = delay.toNanos();
         byte[] random = new byte[32];
         new SecureRandom().nextBytes(random);
         key = new SecretKeySpec(random, ALGORITHM);
-        right = new RightPasswords(nanoTime);
-        ofUsers = new WrongPasswords(nanoTime);
-        ofNobody = new WrongPasswords(nanoTime);
+        right = new CredentialCache(nanoTime);
+        ofUsers = new LoginThrottle(nanoTime);
+        ofNobody = new LoginThrottle(nanoTime);
         int most = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         AtomicInteger number = new AtomicInteger();
         threads = new ThreadPoolExecutor(most, most, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
@@ -194,7 +194,7 @@ public final class Logins {
 
     /** What can be said without the slow hash; null where that has to tell. */
     private @Nullable Outcome known(Check check) {
-        WrongPasswords wrong = check.stored == null ? ofNobody : ofUsers;
+        LoginThrottle wrong = check.stored == null ? ofNobody : ofUsers;
         if (wrong.contain(check.source, check.proof)) {
             return Outcome.WRONG;
         }

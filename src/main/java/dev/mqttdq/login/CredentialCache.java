@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
  * Remembers by a keyed hash with which password a user was let in, so that the slow hash is needed once: while one of its
  * connections lasts, and half an hour beyond. One for each user, and nothing for anybody else. Thread-safe.
  */
-final class RightPasswords {
+final class CredentialCache {
 
     static final Duration MEMORY = Duration.ofMinutes(30);
 
     private final LongSupplier nanoTime;
     private final Map<String, Right> users = new HashMap<>();
 
-    RightPasswords(LongSupplier nanoTime) {
+    CredentialCache(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
