@@ -404,7 +404,8 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     /** Logs one line for any number of units. */
     private void reportBegun() {
         if (!started.isEmpty()) {
-            String names = started.stream().limit(MAX_LOGGED_NAMES).map(M::toString).collect(Collectors.joining(", "));
+            String names =
+                    started.stream().limit(MAX_LOGGED_NAMES).map(M::toString).collect(Collectors.joining(", "));
             log.info(
                     "started with {} messages on disk: {}{}",
                     started.stream().mapToLong(one -> one.remains().remaining()).sum(),

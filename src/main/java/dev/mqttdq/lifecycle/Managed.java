@@ -169,8 +169,8 @@ public abstract class Managed<S, R extends Running> {
     final CompletableFuture<?> begin() {
         if (isWanted()) {
             CompletableFuture<S> storage = open();
-opening = storage;
-return storage;
+            opening = storage;
+            return storage;
         }
         retired = retire();
         if (retired) {

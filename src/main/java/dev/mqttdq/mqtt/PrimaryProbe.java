@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt;
 
 import dev.mqttdq.config.ProtocolVersion;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.Lease;
 import dev.mqttdq.mqtt.Network.IoThread;
 import java.time.Duration;
 import java.util.concurrent.Future;
@@ -17,13 +18,21 @@ final class PrimaryProbe implements SessionListener<BrokerConnection> {
     private final IoThread ioThread;
     private final SessionSettings settings;
     private final Duration interval;
+    private final Lease lease;
     private final Runnable available;
     private @Nullable Future<?> timer;
     private @Nullable BrokerConnection connection;
     private int attempts;
 
     /** @param available runs after each successful check, until {@link #stop} */
-    PrimaryProbe(EventLoop loop, IoThread ioThread, SessionSettings inUse, Duration interval, Runnable available) {
+    PrimaryProbe(
+            EventLoop loop,
+            IoThread ioThread,
+            SessionSettings inUse,
+            Duration interval,
+            Lease lease,
+            Runnable available) {
+        this.lease = lease;
         this.loop = loop;
         this.ioThread = ioThread;
         this.interval = interval;
@@ -38,6 +47,10 @@ final class PrimaryProbe implements SessionListener<BrokerConnection> {
 
     void start() {
         timer = loop.schedule(interval, () -> {
+            if (lease.problem() != null) {
+                start();
+                return;
+            }
             // Each full round of the rotation starts with the primary's next address.
             int rotation = attempts++ * settings.servers().size();
             connection = ioThread.dedicated(

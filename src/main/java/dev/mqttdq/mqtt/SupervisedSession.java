@@ -254,7 +254,7 @@ public final class SupervisedSession {
         rotation += position - Math.floorMod(rotation, inUse.servers().size());
         Duration interval = inUse.broker().link().primaryRetry();
         if (position > 0 && interval != null) {
-            probe = new PrimaryProbe(loop, ioThread, inUse, interval, primaryAvailable);
+            probe = new PrimaryProbe(loop, ioThread, inUse, interval, lease, primaryAvailable);
             probe.start();
         }
     }

@@ -404,8 +404,7 @@ final class Dispatcher {
         long now = context.wallClock().millis();
         store.fetch(
                 offset,
-                found -> found.forEach(stored -> context
-                        .deadLetters()
+                found -> found.forEach(stored -> context.deadLetters()
                         .accept(
                                 new DeadLetter(stored.message(), DropReason.MAX_DELIVERIES, failures, why, now),
                                 () -> loop.execute(() -> end(offset, Settlement.dropped(DropReason.MAX_DELIVERIES))))));

@@ -74,7 +74,10 @@ public class SecurityConfiguration {
         String forwarded = PluginApi.ROOT + "/(queue|queues|message_queues)(/.*)?"
                 + (catalog.isShared() ? "|" + PluginApi.BASE + "/(bridges|orphans)/.+" : "");
         PasswordAuthenticator logins = new PasswordAuthenticator(
-                "api-login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), nanoTime, PasswordAuthenticator.DELAY);
+                "api-login",
+                PasswordEncoderFactories.createDelegatingPasswordEncoder(),
+                nanoTime,
+                PasswordAuthenticator.DELAY);
         UserDetailsService users = withViewer(operators, environment);
         Counter refused = Counter.builder("mqtt_dq_api_refused_logins")
                 .description("HTTP authentication failures")

@@ -49,7 +49,9 @@ final class Admission {
                 strangers.remove(oldest);
             }
             strangers.put(
-                    channel, PasswordAuthenticator.network(channel.remoteAddress().getAddress().getHostAddress()));
+                    channel,
+                    PasswordAuthenticator.network(
+                            channel.remoteAddress().getAddress().getHostAddress()));
             all.add(channel);
         }
         if (oldest != null) {

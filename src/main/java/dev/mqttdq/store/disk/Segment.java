@@ -230,7 +230,8 @@ final class Segment {
         access("write", map -> {
             added.forEach(block -> map.put(2 * block.firstOffset(), block));
             map.put(2 * last.firstOffset() + 1, last.endMark());
-            // MVStore rewrites its header after the chunk if it believes that the header on disk marks the file as cleanly closed.
+            // MVStore rewrites its header after the chunk if it believes that the header on disk marks the file as
+            // cleanly closed.
             map.getStore().getStoreHeader().put("clean", 1);
             map.getStore().commit();
             if (sync) {
