@@ -114,6 +114,9 @@ class RemoteLinkIT {
                         RemoteSide.sharing(settings.name("alarms").priority(9).build(directory), links)) {
             bulk.appendAll(readings(5_000, 1, Qos.AT_LEAST_ONCE));
             alarms.appendAll(readings(200, 1, Qos.EXACTLY_ONCE));
+            // Only now, because the bulk would rightly use the link while alarms wait for the disk.
+            bulk.start();
+            alarms.start();
             alarms.awaitDrained();
             assertThat(peer.received(PUBLISH).stream()
                             .map(Packet::qos)

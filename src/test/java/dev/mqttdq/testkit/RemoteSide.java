@@ -96,11 +96,9 @@ public final class RemoteSide implements AutoCloseable {
         return new RemoteSide(settings, clock, new RemoteLinks());
     }
 
-    /** Started, on links that other bridges share. */
+    /** Not started yet, on links that other bridges share. */
     public static RemoteSide sharing(BridgeSettings settings, RemoteLinks links) {
-        RemoteSide side = new RemoteSide(settings, InstantSource.system(), links);
-        side.start();
-        return side;
+        return new RemoteSide(settings, InstantSource.system(), links);
     }
 
     public FlowStats flow() {

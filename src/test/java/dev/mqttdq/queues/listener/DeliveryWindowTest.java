@@ -40,7 +40,8 @@ class DeliveryWindowTest {
     private final ListenerContext context = new ListenerContext(
             queues,
             () -> NOBODY,
-            new PasswordAuthenticator("login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), () -> 0, Duration.ZERO),
+            new PasswordAuthenticator(
+                    "login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), () -> 0, Duration.ZERO),
             new ConcurrentHashMap<>(),
             new Admission(Limits.DEFAULT, reports, meters),
             new UnsentBytes(Long.MAX_VALUE),
