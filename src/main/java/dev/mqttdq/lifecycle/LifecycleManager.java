@@ -318,6 +318,8 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             return;
         }
         boolean tidied = current && tidy();
+        // With shared storage, a late write could overwrite that of a new owner.
+        tidied &= ownership.isShared() || sessions.retrySave();
         ends.remember(followed.brokers());
         if (current && configurations.isComplete() && isAgreed()) {
             tidied &= endUnusedSessions(knownSessions);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link VersionedProperties} document whose entries may have different writers. A change is visible at once and is merged into the
- * stored document; after a failure, it is saved with the next change. Thread-safe.
+ * stored document; after a failure, it is saved with the next change or {@link #retry}. Thread-safe.
  */
 public final class StoredProperties {
     private final Catalog catalog;
@@ -26,6 +26,7 @@ public final class StoredProperties {
     private VersionedProperties current;
     private long revision;
     private long modifications;
+    private boolean failing;
 
     /** @param onFailure receives the reason why a change was not saved */
     public StoredProperties(Catalog catalog, String key, int version, Consumer<String> onFailure) {
@@ -83,7 +84,19 @@ public final class StoredProperties {
         }
     }
 
+    /** Saves the changes of a failed write again, without reporting another failure. Returns whether all are saved now. */
+    public synchronized boolean retry() {
+        if (failing) {
+            save(reason -> {});
+        }
+        return !failing;
+    }
+
     private void save() {
+        save(onFailure);
+    }
+
+    private void save(Consumer<String> report) {
         Map<String, Optional<String>> changes = Map.copyOf(unsaved);
         apply(changes, current.properties());
         modifications++;
@@ -93,14 +106,16 @@ public final class StoredProperties {
                     apply(changes, merged);
                     return new VersionedProperties(version, merged).encode();
                 })
-                .whenComplete((done, failure) -> saved(changes, failure));
+                .whenComplete((done, failure) -> saved(changes, failure, report));
     }
 
-    private synchronized void saved(Map<String, Optional<String>> changes, @Nullable Throwable failure) {
+    private synchronized void saved(
+            Map<String, Optional<String>> changes, @Nullable Throwable failure, Consumer<String> report) {
+        failing = failure != null;
         if (failure == null) {
             changes.forEach(unsaved::remove);
         } else {
-            onFailure.accept(String.valueOf(
+            report.accept(String.valueOf(
                     (failure instanceof CompletionException ? Objects.requireNonNull(failure.getCause()) : failure)
                             .getMessage()));
         }

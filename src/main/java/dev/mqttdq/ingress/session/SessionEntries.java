@@ -76,6 +76,11 @@ final class SessionEntries {
                 .exceptionally(failure -> null);
     }
 
+    boolean retry() {
+        boolean mainSaved = main.retry();
+        return shared.retry() && mainSaved;
+    }
+
     long modifications() {
         return main.modifications() + shared.modifications();
     }

@@ -123,6 +123,14 @@ public final class SessionStore {
         legacyProtocols.put(key, negotiated == ProtocolVersion.V5 ? null : negotiated.name());
     }
 
+    /**
+     * Retries a failed write, and returns whether all entries are saved. A restart would otherwise forget that a session belongs to a
+     * renamed bridge, and could end it with its messages.
+     */
+    public synchronized boolean retrySave() {
+        return entries.retry();
+    }
+
     /** Completes when all earlier changes of this session's entry are durable or have failed. */
     CompletableFuture<?> flush(String key) {
         return entries.flush(key);
