@@ -75,10 +75,13 @@ final class Ledger {
         faulty = true;
     }
 
-    /** A new process has new counters. */
+    /** A new process has new counters. It may also deliver a message whose eviction by a queue's limit was not durable yet. */
     void processStarted(BooleanSupplier holdsLease) {
         mayPublish = holdsLease;
         settled.clear();
+        pending(messages.size()).stream()
+                .filter(message -> routes.apply(message.route).maxMessages() < Long.MAX_VALUE)
+                .forEach(message -> unordered.add(message.topic));
     }
 
     /** The broker has received it from the service, whatever it does with it. */
