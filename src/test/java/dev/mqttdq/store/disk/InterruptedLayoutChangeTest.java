@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -30,7 +31,9 @@ class InterruptedLayoutChangeTest {
 
     private static final int CHANGES = 4;
 
+    @SuppressWarnings("NullAway.Init") // It depends on the seed.
     private SimulatedDisk disk;
+
     private boolean alive;
 
     static IntStream seeds() {
@@ -64,6 +67,7 @@ class InterruptedLayoutChangeTest {
             append(layout.current().get(0), change);
         }
 
+        Objects.requireNonNull(layout);
         List<LogId> oldestFirst = Stream.concat(layout.earlier().stream(), Stream.of(layout.current()))
                 .flatMap(List::stream)
                 .toList();

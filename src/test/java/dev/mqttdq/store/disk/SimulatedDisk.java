@@ -36,6 +36,10 @@ public final class SimulatedDisk {
         private Path link;
 
         private byte[] synced = new byte[0];
+
+        Inode(Path link) {
+            this.link = link;
+        }
     }
 
     private static final class Directory implements Node {
@@ -97,9 +101,11 @@ public final class SimulatedDisk {
 
     private void moved(Path source, Path target) throws IOException {
         Node node = node(source);
-        if (!source.getParent().equals(target.getParent())) {
-            directory(source.getParent()).synced.values().remove(node);
-            directory(target.getParent()).synced.put(target.getFileName().toString(), node);
+        Path from = Objects.requireNonNull(source.getParent());
+        Path to = Objects.requireNonNull(target.getParent());
+        if (!from.equals(to)) {
+            directory(from).synced.values().remove(node);
+            directory(to).synced.put(target.getFileName().toString(), node);
         }
         for (Path path : List.copyOf(directories.keySet())) {
             if (path.startsWith(source)) {
@@ -244,7 +250,7 @@ public final class SimulatedDisk {
 
     private Inode inode(Path file) throws IOException {
         Inode known = inodes.get(key(file));
-        return known == null ? link(file, new Inode()) : known;
+        return known == null ? link(file, new Inode(file)) : known;
     }
 
     private Inode link(Path file, Inode inode) throws IOException {
