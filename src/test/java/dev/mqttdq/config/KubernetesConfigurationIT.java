@@ -55,6 +55,11 @@ class KubernetesConfigurationIT {
             await().atMost(Duration.ofMinutes(1)).until(() -> servers(service).equals("[one:1883]"));
             await().untilAsserted(() -> assertThat(whenComplete).hasValue("[one:1883]"));
             assertThat(service.isComplete()).isTrue();
+
+            // This also waits until the watch is open: the mock server deadlocks if it is reset while it sends the
+            // first events.
+            putConfigMap("mqtt-dq.remotes.r.server: two");
+            await().atMost(Duration.ofMinutes(1)).until(() -> servers(service).equals("[two:1883]"));
         }
     }
 
@@ -74,7 +79,7 @@ class KubernetesConfigurationIT {
                 .addToData("application.yaml", yaml)
                 .build();
         try (KubernetesClient client = server.createClient()) {
-            client.configMaps().inNamespace("test").resource(map).create();
+            client.configMaps().inNamespace("test").resource(map).createOr(existing -> existing.update());
         }
     }
 

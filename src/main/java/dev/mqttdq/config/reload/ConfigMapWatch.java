@@ -112,6 +112,10 @@ final class ConfigMapWatch implements SmartLifecycle {
                 var selected = client.configMaps().withField("metadata.name", name);
                 String version = selected.list().getMetadata().getResourceVersion();
                 watch = selected.withResourceVersion(version).watch(new Notifications());
+                if (!running) {
+                    // It was stopped while the watch was opening.
+                    closeWatch();
+                }
             }
             logFailure(failure);
         } catch (KubernetesClientException e) {
