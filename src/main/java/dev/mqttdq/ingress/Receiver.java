@@ -134,7 +134,8 @@ final class Receiver implements Intake {
             if (!filter.matches(topic)) {
                 return false;
             }
-        } else if (topic.startsWith(SharedSubscriptionProbe.TOPIC_PREFIX) || SessionMarker.isUnreserved(topic)) {
+        } else if (topic.startsWith(SharedSubscriptionProbe.TOPIC_PREFIX)
+                || SessionMarker.isMarkerMessage(topic, publish.payload())) {
             return false;
         }
         arrivals.incrementAndGet();

@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt;
 
 import java.util.HexFormat;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,15 +18,18 @@ public record SessionMarker(@Nullable String expected, String fresh) {
     private static final String PREFIX = "$mqtt-dq/session/";
 
     private static final String UNRESERVED_PREFIX = unreserved(PREFIX);
+    private static final Pattern ID = Pattern.compile("[0-9a-f]{16}");
 
     /** The same topic without the $, for brokers that reserve such topics. */
     public static String unreserved(String topic) {
         return topic.substring(1);
     }
 
-    /** Whether this is the {@link #unreserved} topic of any marker, which wildcard subscribers receive. */
-    public static boolean isUnreserved(String topic) {
-        return topic.startsWith(UNRESERVED_PREFIX);
+    /** Whether this is the empty message to the {@link #unreserved} topic of any marker, which wildcard subscribers receive. */
+    public static boolean isMarkerMessage(String topic, byte[] payload) {
+        return payload.length == 0
+                && topic.startsWith(UNRESERVED_PREFIX)
+                && ID.matcher(topic.substring(UNRESERVED_PREFIX.length())).matches();
     }
 
     /** With a new random topic. */

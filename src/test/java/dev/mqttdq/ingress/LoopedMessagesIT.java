@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.mqtt.SessionMarker;
 import dev.mqttdq.testkit.LocalSide;
 import dev.mqttdq.testkit.MemoryQueue;
 import dev.mqttdq.testkit.ScriptedPeer;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class LoopedMessagesIT {
@@ -67,6 +69,23 @@ class LoopedMessagesIT {
             broker.awaitReceived(PUBACK, 2);
             assertThat(queue.texts()).containsExactly("reply");
             assertThat(side.echoes()).isOne();
+        }
+    }
+
+    @Test
+    void skipsOnlySessionMarkersBelowTheirPrefix() {
+        String marker = SessionMarker.unreserved(
+                SessionMarker.expecting(null, new Random(1)).fresh());
+        try (ScriptedPeer broker = ScriptedPeer.started();
+                LocalSide side = LocalSide.at(broker.port()).start(queue)) {
+            side.awaitSubscribed();
+
+            broker.publish(marker, new byte[0], 1, false, 1, MqttProperties.NO_PROPERTIES);
+            broker.publish("mqtt-dq/session/report", new byte[0], 1, false, 2, MqttProperties.NO_PROPERTIES);
+            broker.publish(marker, "payload".getBytes(UTF_8), 1, false, 3, MqttProperties.NO_PROPERTIES);
+
+            broker.awaitReceived(PUBACK, 3);
+            assertThat(queue.texts()).containsExactly("", "payload");
         }
     }
 
