@@ -113,6 +113,7 @@ class ServiceCommandsTest {
 
     @Test
     void topAndTailRejectBadInput() {
+        assertThat(run("top --seconds=0", ExitCode.OK)).startsWith("Delivered ");
         assertThat(run("top --seconds=0m0s", ExitCode.OK)).startsWith("Delivered ");
         run("top to-cloud --by=size", ExitCode.INVALID);
         run("top to-cloud --limit=0", ExitCode.INVALID);

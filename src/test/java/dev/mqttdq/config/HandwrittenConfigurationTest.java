@@ -215,7 +215,8 @@ class HandwrittenConfigurationTest {
             assertThat(load("remotes.r.username = " + JsonMapper.shared().writeValueAsString(text) + " # " + text)
                             .notices())
                     .as(text)
-                    .noneMatch(notice -> notice.text().contains(" on line "));
+                    .allMatch(notice ->
+                            text.contains("${?X}") && notice.text().contains("has a placeholder that is not replaced"));
         }
     }
 

@@ -65,7 +65,7 @@ class ManualTest {
                 .toList();
 
         assertThat(ManualPage.all().stream().map(ManualPage::toString).filter(page -> !listed.contains(page)))
-                .isSubsetOf("README.md");
+                .containsExactly("README.md");
     }
 
     @Test
