@@ -2,6 +2,8 @@ package dev.mqttdq.testkit;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -13,6 +15,8 @@ import java.util.function.Predicate;
 import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 import org.springframework.util.FileSystemUtils;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -132,14 +136,17 @@ final class ServiceCommand {
         });
     }
 
-    private static String fingerprint(Path source) throws IOException {
-        try (Stream<Path> files = Files.walk(source)) {
-            int state = files.filter(Files::isRegularFile)
-                    .mapToInt(file ->
-                            Objects.hash(file.toAbsolutePath(), file.toFile().lastModified()))
-                    .sum();
-            return Integer.toHexString(Objects.hash(state, System.getProperty("java.vm.version")));
+    /** Depends on the content, because a reproducible build gives every jar the same modification time. */
+    static String fingerprint(Path source) throws IOException {
+        CRC32C checksum = new CRC32C();
+        try (Stream<Path> files = Files.walk(source);
+                OutputStream content = new CheckedOutputStream(OutputStream.nullOutputStream(), checksum)) {
+            for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
+                content.write(file.toAbsolutePath().toString().getBytes(StandardCharsets.UTF_8));
+                Files.copy(file, content);
+            }
         }
+        return Integer.toHexString(Objects.hash(checksum.getValue(), System.getProperty("java.vm.version")));
     }
 
     /** Runs a bridge, a queue and both HTTP ports, so that the archive has the classes that most tests load. */
