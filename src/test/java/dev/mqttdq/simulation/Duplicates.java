@@ -61,11 +61,11 @@ final class Duplicates {
      */
     boolean delivered(Message message, int connection) {
         Account account = of(message);
-        reach.checked(Invariant.NO_DUPLICATE);
         if (connection < account.newestConnection) {
-            // It was still in transit when the service gave up on that connection.
+            reach.exempt(Invariant.NO_DUPLICATE, "it was in transit on an abandoned connection");
             return true;
         }
+        reach.checked(Invariant.NO_DUPLICATE);
         account.newestConnection = connection;
         for (int i = 0; i < account.inFlight.size(); i++) {
             if (account.inFlight.get(i) != connection) {
