@@ -75,13 +75,12 @@ final class MessageFilter {
         if (wanted.excludes(topic) || overlaps.isDuplicate(publish)) {
             return false;
         }
-        // A skipped message has no payload to compare.
-        if (publish.skipped() == null && wanted.isEcho(publish.properties(), publish.payload(), includeOwn)) {
-            monitor.countEcho();
-            return false;
-        }
         if (publish.skipped() != null) {
             discard(topic, publish.skipped());
+            return false;
+        }
+        if (wanted.isEcho(publish.properties(), publish.payload(), includeOwn)) {
+            monitor.countEcho();
             return false;
         }
         if (!matches(topic)) {

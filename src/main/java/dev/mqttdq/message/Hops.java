@@ -3,7 +3,6 @@ package dev.mqttdq.message;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -46,10 +45,11 @@ public final class Hops {
             all.removeIf(
                     property -> property.key().equals(SITE) || property.key().equals(DIGEST));
         }
-        Stream.of(new UserProperty(SITE, site), digest)
-                .filter(added -> !all.contains(added))
-                .toList()
-                .forEach(all::add);
+        for (UserProperty added : List.of(new UserProperty(SITE, site), digest)) {
+            if (!all.contains(added)) {
+                all.add(added);
+            }
+        }
         return properties.withUserProperties(all);
     }
 

@@ -142,11 +142,6 @@ public final class Replays {
         return kept.read(range, span, target.settings().queue().maxAge());
     }
 
-    /** Replays all that is kept of the range. Returns false if another replay is active. */
-    public boolean start(ReplayRange range) {
-        return start(range, null);
-    }
-
     /**
      * Returns false if another replay is active.
      *

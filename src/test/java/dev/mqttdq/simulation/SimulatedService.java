@@ -164,7 +164,7 @@ final class SimulatedService implements ActiveConfiguration {
             return bridges.operations()
                     .replays(world.scenario.nameOf(route))
                     .filter(replays ->
-                            replays.start(new ReplayRange(now - period.toMillis(), now, new TopicFilter("#"))))
+                            replays.start(new ReplayRange(now - period.toMillis(), now, new TopicFilter("#")), null))
                     .map(replays -> replays::progress);
         } catch (UnknownBridgeException | StorageException e) {
             world.trace.add("the replay is refused: " + e.getMessage());

@@ -25,8 +25,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Records who changed something over HTTP, and when: every successful request whose method is not read-only, and every export of payloads. The last {@value #KEPT}
- * entries survive restarts in {@code audit.log} in the data directory; all are in the service's log. Thread-safe.
+ * Records who changed something over HTTP, and when: every successful request whose method is not read-only, and every export of
+ * payloads. The last {@value #KEPT} entries survive restarts in {@code audit.log} in the data directory; all are in the service's log.
+ * Thread-safe.
  */
 @RestController
 public class AuditLog {

@@ -41,7 +41,7 @@ import org.springframework.core.env.StandardEnvironment;
 public final class ConfigurationLoader {
 
     /** A container's ID, and the fallback of {@link #hostName}. */
-    private static final Pattern PASSING_HOST_NAME = Pattern.compile("[0-9a-f]{12}|localhost");
+    private static final Pattern TRANSIENT_HOST_NAME = Pattern.compile("[0-9a-f]{12}|localhost");
 
     private final ConfigurableEnvironment environment;
     private final ConfigMaps configMaps;
@@ -78,7 +78,7 @@ public final class ConfigurationLoader {
         Optional<String> configuredName = property(environment, "node-name");
         this.nodeName = configuredName.orElseGet(ConfigurationLoader::hostName);
         boolean isStable = configuredName.isPresent()
-                || !PASSING_HOST_NAME.matcher(nodeName).matches();
+                || !TRANSIENT_HOST_NAME.matcher(nodeName).matches();
         this.siteId = new SiteId(dataDir, isService, isStable ? nodeName : null);
         this.versions = configFile
                 .filter(file -> environment.containsProperty(ConfigMapVersions.NAME))

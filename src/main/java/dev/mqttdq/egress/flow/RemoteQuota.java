@@ -18,7 +18,7 @@ public final class RemoteQuota {
     private static final long MIN_PAUSE = 10 * SECOND;
     private static final long MAX_PAUSE = 60 * SECOND;
 
-    /** After this long without a close, the bridge tries its full rate again. */
+    /** This long after it has learned a rate, the bridge tries its full rate again. */
     private static final long PACE_EXPIRY = Duration.ofMinutes(10).toNanos();
 
     private static final long EVIDENCE_EXPIRY = Duration.ofHours(1).toNanos();
@@ -59,9 +59,10 @@ public final class RemoteQuota {
             return false;
         }
         synchronized (this) {
-            pace = now - pacedAt < PACE_EXPIRY ? pace : null;
             suspected = now - evidenceAt < EVIDENCE_EXPIRY;
-            pace = suspected ? pace : null;
+            if (!suspected || now - pacedAt >= PACE_EXPIRY) {
+                pace = null;
+            }
             return suspected;
         }
     }

@@ -174,32 +174,30 @@ public final class Unbatcher {
                 this::finishCommit));
     }
 
-    /** A partition that cannot be read reports that itself, in the bridge's status. */
     private void retrying(Supplier<CompletableFuture<?>> step, Runnable then) {
         if (stopped) {
             return;
         }
         // Tasks of the loop, because a future would hide what they throw.
         var unused = step.get()
-                .whenComplete((done, failure) -> loop.execute(
-                        failure == null
-                                ? then
-                                : () -> {
-                                    positions.release();
-                                    loop.schedule(RETRY, () -> retrying(step, then));
-                                    Throwable cause =
-                                            failure instanceof CompletionException && failure.getCause() != null
-                                                    ? failure.getCause()
-                                                    : failure;
-                                    if (cause instanceof StorageException) {
-                                        log.debug(
-                                                "{}: cannot read the partitions for their stream positions; retrying",
-                                                subscription.bridge(),
-                                                cause);
-                                    } else {
-                                        loop.failed(cause);
-                                    }
-                                }));
+                .whenComplete((done, failure) ->
+                        loop.execute(failure == null ? then : () -> retryLater(failure, () -> retrying(step, then))));
+    }
+
+    /** A partition that cannot be read reports that itself, in the bridge's status. */
+    private void retryLater(Throwable failure, Runnable retry) {
+        positions.release();
+        loop.schedule(RETRY, retry);
+        Throwable cause =
+                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        if (cause instanceof StorageException) {
+            log.debug(
+                    "{}: cannot read the partitions for their stream positions; retrying",
+                    subscription.bridge(),
+                    cause);
+        } else {
+            loop.failed(cause);
+        }
     }
 
     private void finishCommit() {

@@ -5,8 +5,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports changes of a broker's credential files, certificate files and SSL bundle. It waits until they are unchanged for one more poll, so that a key
- * matches its certificate, and until all are readable.
+ * Reports changes of a broker's credential files, certificate files and SSL bundle. It waits until they are unchanged for one more
+ * poll, so that a key matches its certificate, and until all are readable.
  *
  * <p>Belongs to the loop of the runtime, and ends with it.
  */
