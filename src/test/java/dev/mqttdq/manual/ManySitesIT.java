@@ -121,7 +121,6 @@ class ManySitesIT {
 
     private ServiceProcess start(String node, int example, Mosquitto local, Mosquitto cloud) {
         ServiceProcess service = own(ServiceProcess.builder("many-sites-" + node, directory.resolve(node))
-                        .inside()
                         .config(guide.blocks("hocon").get(example))
                         .property("mqtt-dq.node-name", node)
                         .property("mqtt-dq.local.server", local.address())

@@ -86,7 +86,6 @@ class TokenLoginIT {
 
     private ServiceProcess start(EmbeddedBroker broker, Path token) {
         return ServiceProcess.builder("token-login", directory.resolve("data"))
-                .inside()
                 .config("""
                         defaults = v2
                         local {
