@@ -64,6 +64,20 @@ final class ConfigurationDocuments {
                     "retain_handling",
                     "watch_drops"));
 
+    /** The cells for {@code defaults = v2}, where they differ from the declared defaults of v1. */
+    static final Map<String, String> V2_DEFAULTS = Map.ofEntries(
+            Map.entry("bridges.proto_ver", "the remote's"),
+            Map.entry("bridges.proto_fallback", "`true` if both `proto_ver` are unset"),
+            Map.entry("bridges.clientid_prefix", "the remote's, then `<name>-`"),
+            Map.entry("bridges.keepalive_s", "the remote's"),
+            Map.entry("bridges.max_inflight", "`auto`"),
+            Map.entry("bridges.connect_on_demand", "`true`"),
+            Map.entry("remotes.clientid_prefix", "`dq-<site ID>-`"),
+            Map.entry("remotes.watch_drops", "`false`"),
+            Map.entry("remotes.ssl.verify", "`verify_peer`"),
+            Map.entry("local.ssl.verify", "`verify_peer`"),
+            Map.entry("queues.declare.is_lastvalue", "`false`; `true` with `key_expression`"));
+
     /** The only setting outside a section. */
     private static final Setting DEFAULTS =
             Objects.requireNonNull(Settings.ALL.byKey().get(Settings.DEFAULTS));
@@ -159,19 +173,20 @@ final class ConfigurationDocuments {
         }
         Section section = Objects.requireNonNull(sections().get(name));
         if (section.is(Form.OPTION)) {
-            table.append("| (value) | %s |  | %s |\n".formatted(value(SettingType.BOOLEAN), TEMPLATE));
+            table.append("| `regular`, `lastvalue` | %s | `true`, `false` | %s |\n"
+                    .formatted(value(SettingType.BOOLEAN), TEMPLATE));
         }
         if (section.itself() != null && section.fields().isEmpty()) {
-            table.append(row("(value)", section.itself()));
+            table.append(row("`<name>`", section.itself(), ""));
         }
         List<String> base = BASE_SECTIONS.containsKey(name)
                 ? Objects.requireNonNull(sections().get(BASE_SECTIONS.get(name))).fields().entrySet().stream()
-                        .map(field -> row(code(field.getKey()), field.getValue()))
+                        .map(field -> row(BASE_SECTIONS.get(name), field.getKey(), field.getValue()))
                         .toList()
                 : List.of();
         section.fields().entrySet().stream()
                 .filter(field -> markerOf(name, field.getKey()).equals(marker))
-                .map(field -> row(code(field.getKey()), field.getValue()))
+                .map(field -> row(name, field.getKey(), field.getValue()))
                 .filter(row -> !base.contains(row))
                 .forEach(table::append);
         return table.toString();
@@ -186,14 +201,19 @@ final class ConfigurationDocuments {
                 .orElse(section);
     }
 
-    private static String row(String name, Setting setting) {
+    private static String row(String section, String key, Setting setting) {
+        String declared = setting.required() ? "**required**" : code(setting.byDefault());
+        return row(code(key), setting, V2_DEFAULTS.getOrDefault(section + "." + key, declared));
+    }
+
+    private static String row(String name, Setting setting, String defaultCell) {
         return "| %s | %s | %s | %s |\n"
                 .formatted(
                         name,
                         name.endsWith("_count`") && type(setting).kind() == SettingType.Kind.SIZE
                                 ? "count"
                                 : value(type(setting)),
-                        setting.required() ? "**required**" : code(setting.byDefault()),
+                        defaultCell,
                         description(setting));
     }
 

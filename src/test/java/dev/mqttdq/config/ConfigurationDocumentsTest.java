@@ -31,6 +31,13 @@ class ConfigurationDocumentsTest {
     }
 
     @Test
+    void everyDocumentedV2DefaultBelongsToASetting() {
+        assertThat(ConfigurationDocuments.sections().values().stream()
+                        .flatMap(section -> section.fields().keySet().stream().map(key -> section.name() + "." + key)))
+                .containsAll(ConfigurationDocuments.V2_DEFAULTS.keySet());
+    }
+
+    @Test
     void schemaHasEveryField() throws Exception {
         expect(SCHEMA, ConfigurationDocuments.schema());
     }
