@@ -130,8 +130,12 @@ final class Bridge implements Running {
         replays = delivered == null
                 ? null
                 : new Replays(name, delivered, new ReplayTarget(this, partitions, context), runtime);
-        if (replays != null && counters.queue().publish() > 0) {
-            replays.delivered().noteEarlierDeliveries();
+        if (replays != null) {
+            replays.delivered()
+                    .noteEarlierGaps(
+                            new StoredGaps(context).read(settings),
+                            counters.queue().publish() > 0,
+                            partitions.present());
         }
         DirectChannel channel = new DirectChannel();
         IntegrationFlow sending = IntegrationFlow.from(channel)

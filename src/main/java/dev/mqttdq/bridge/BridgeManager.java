@@ -325,6 +325,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
             if (!all().containsKey(bridge)) {
                 new StoredSelections(context.engine().catalog()).delete(bridge);
                 copies.forget(bridge);
+                new StoredGaps(context).delete(bridge);
                 PositionStore.delete(context.engine().catalog(), bridge);
             }
             log.warn("{}: orphaned queue in {} purged by an operator", bridge, directory);

@@ -18,11 +18,13 @@ final class ReplayTarget implements Replays.Target {
     private final Bridge bridge;
     private final BridgePartitions partitions;
     private final BridgeContext context;
+    private final StoredGaps gaps;
 
     ReplayTarget(Bridge bridge, BridgePartitions partitions, BridgeContext context) {
         this.bridge = bridge;
         this.partitions = partitions;
         this.context = context;
+        gaps = new StoredGaps(context);
     }
 
     @Override
@@ -68,6 +70,11 @@ final class ReplayTarget implements Replays.Target {
                 .flatMap(List::stream)
                 .mapToLong(PartitionSnapshot::liveBytes)
                 .sum();
+    }
+
+    @Override
+    public boolean saveGap(long millis) {
+        return gaps.save(settings().name(), millis);
     }
 
     @Override

@@ -144,14 +144,40 @@ public final class DeliveredMessages {
         return notKept.sum();
     }
 
-    /** The bridge has delivered messages before this start. If it has never kept one, they are missing. */
-    public void noteEarlierDeliveries() {
+    /**
+     * Finds out what is missing from before this start. Call it before the bridge delivers.
+     *
+     * @param savedGapMillis what {@link #gapMillis} returned in an earlier run
+     * @param published whether the bridge has delivered messages in this process
+     * @param backlog its partitions, which show whether it may have done so in an earlier one
+     */
+    public void noteEarlierGaps(long savedGapMillis, boolean published, List<PartitionQueue> backlog) {
         long now = clock.millis();
-        var unused = partition.endOffset().thenAccept(end -> {
-            if (end == 0) {
+        keepingSinceMillis = Math.min(savedGapMillis, now);
+        CompletableFuture<Boolean> delivered = backlog.stream()
+                .map(DeliveredMessages::hasRemovedAny)
+                .reduce(
+                        CompletableFuture.completedFuture(published),
+                        (one, other) -> one.thenCombine(other, Boolean::logicalOr));
+        var unused = partition.endOffset().thenAcceptBoth(delivered, (end, earlier) -> {
+            if (end == 0 && earlier) {
                 keepingSinceMillis = now;
             }
         });
+    }
+
+    /** A partition that cannot be read may have. */
+    private static CompletableFuture<Boolean> hasRemovedAny(PartitionQueue queue) {
+        return queue.endOffset()
+                .thenCombine(
+                        queue.browse(0, 1, 1),
+                        (end, oldest) -> (oldest.isEmpty() ? end : oldest.get(0).offset()) > 0)
+                .exceptionally(unreadable -> true);
+    }
+
+    /** The last time before which a delivered message got no copy; 0 if there is none. */
+    long gapMillis() {
+        return Math.max(lastSkipMillis, keepingSinceMillis);
     }
 
     /** The delivery time from which on no message is known to be missing; 0 if none is. */
@@ -163,7 +189,7 @@ public final class DeliveredMessages {
                     long keptFrom = oldest.isEmpty()
                             ? clock.millis()
                             : oldest.get(0).message().arrivedAtMillis();
-                    return Math.max(Math.max(lastSkipMillis, keepingSinceMillis), evicted ? keptFrom : 0);
+                    return Math.max(gapMillis(), evicted ? keptFrom : 0);
                 }));
     }
 

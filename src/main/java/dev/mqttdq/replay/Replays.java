@@ -22,6 +22,9 @@ public final class Replays {
     /** What stays free on the volume, for the backlog to grow until the next check. */
     private static final long HEADROOM_BYTES = 128L << 20;
 
+    /** While copies are skipped, the saved gap runs this far ahead, which limits the writes. */
+    private static final Duration GAP_MARGIN = Duration.ofMinutes(1);
+
     /** The limit counts records, and the files are somewhat larger. */
     private static final double RECORD_SHARE = 0.8;
 
@@ -47,6 +50,9 @@ public final class Replays {
 
         /** Of the volume; empty if the engine cannot tell. May block. */
         OptionalLong freeBytes();
+
+        /** Stores, for later runs, that copies from before this time are missing. Returns false if that failed. May block. */
+        boolean saveGap(long millis);
     }
 
     /**
@@ -69,6 +75,9 @@ public final class Replays {
     // The limits that were last applied. They belong to the loop.
     private long limit = Long.MAX_VALUE;
     private boolean replaying;
+
+    /** One space check at a time uses it. */
+    private volatile long savedGapMillis;
 
     public Replays(String bridge, PartitionQueue partition, Target target, ClientRuntime runtime) {
         this.bridge = bridge;
@@ -94,7 +103,7 @@ public final class Replays {
     /** Keeps evicting what the backlog or the volume needs, until the bridge's loop is closed. */
     public void watchSpace() {
         CompletableFuture.supplyAsync(
-                        target::freeBytes, runtime.network().platform().blockingTasks())
+                        this::saveGapAndMeasure, runtime.network().platform().blockingTasks())
                 .whenCompleteAsync(
                         (free, failure) -> {
                             // If the volume cannot be measured, the kept messages stop growing.
@@ -102,6 +111,15 @@ public final class Replays {
                             runtime.loop().schedule(SPACE_CHECK, this::watchSpace);
                         },
                         runtime.loop()::execute);
+    }
+
+    private OptionalLong saveGapAndMeasure() {
+        long gap = kept.gapMillis();
+        long ahead = kept.notKept() > 0 ? gap + GAP_MARGIN.toMillis() : gap;
+        if (gap > savedGapMillis && target.saveGap(ahead)) {
+            savedGapMillis = ahead;
+        }
+        return target.freeBytes();
     }
 
     private void limitToRoom(OptionalLong freeBytes) {

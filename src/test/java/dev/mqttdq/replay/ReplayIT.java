@@ -140,6 +140,37 @@ class ReplayIT {
                 .contains("older messages of this period are not kept");
     }
 
+    @Test
+    void remembersAcrossRestartsWhenKeepingWasTurnedOn(@TempDir Path directory) {
+        ServiceProcess.Builder own = ServiceProcess.builder("replay-restart", directory.resolve("data"))
+                .inside();
+        String keeping = "defaults = v2\nlocal.server = \"%s\"\nremotes.cloud.server = \"%s\"\n"
+                        .formatted(local.address(), cloud.address())
+                + bridge("again", "priority = 0");
+        for (String text : List.of(keeping + "bridges.again.queue.keep_delivered = 0", keeping)) {
+            try (ServiceProcess earlier = own.config(text).start().awaitReady()) {
+                earlier.status().awaitOk("again");
+                Publisher.publishAll(local, 10, 1, "again/a");
+                earlier.status().await("again", stats -> stats.publish() == 10);
+                if (text.equals(keeping)) {
+                    await().until(() -> Files.exists(directory.resolve("data/bridge.gaps/again.properties")));
+                }
+                earlier.terminate();
+            }
+        }
+
+        try (ServiceProcess restarted = own.start().awaitReady()) {
+            restarted.status().awaitOk("again");
+            restarted.status().post("/bridges/again/replay?from=1h", "");
+
+            await().untilAsserted(() -> assertThat(restarted
+                            .json("/bridges/again/replay")
+                            .at("/replay/reason")
+                            .asString(""))
+                    .contains("older messages of this period are not kept"));
+        }
+    }
+
     private void configure(String overrides) {
         builder.config(config + bridge("late", "priority = 0") + overrides);
     }

@@ -20,7 +20,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,8 @@ class ReplaysTest {
 
     /** The number of replayed messages that the bridge drops before it delivers the others. */
     private final AtomicInteger toDrop = new AtomicInteger();
+
+    private final List<Long> savedGaps = new CopyOnWriteArrayList<>();
 
     private volatile @Nullable String obstacle;
     private volatile long freeBytes = 1L << 40;
@@ -88,6 +92,11 @@ class ReplaysTest {
         @Override
         public OptionalLong freeBytes() {
             return OptionalLong.of(freeBytes);
+        }
+
+        @Override
+        public boolean saveGap(long millis) {
+            return savedGaps.add(millis);
         }
     }
 
@@ -174,6 +183,24 @@ class ReplaysTest {
 
         start(START + 3 * HOUR);
         assertThat(awaitEnd().state()).isEqualTo(State.DONE);
+    }
+
+    @Test
+    void savesTheGapAheadOfSkippedCopies() {
+        freeBytes = 100L << 20;
+        replays.watchSpace();
+        await().until(() -> replays.kept().problem() != null);
+
+        deliver(5);
+
+        await().untilAsserted(() -> assertThat(savedGaps).containsExactly(START + 60_000));
+    }
+
+    @Test
+    void aGapThatWasSavedAheadEndsWithTheRestart() {
+        replays.delivered().noteEarlierGaps(START + 60_000, false, List.of());
+
+        assertThat(replays.delivered().completeFromMillis().join()).isEqualTo(START);
     }
 
     @Test
