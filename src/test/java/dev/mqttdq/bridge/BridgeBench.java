@@ -21,8 +21,8 @@ import org.springframework.util.FileSystemUtils;
  * memory, with the same messages in the same run: publisher, brokers, the service and the subscriber share one machine. Prints
  * a table in Markdown.
  *
- * <p>Arguments: messages for each figure (100,000), QoS (1), {@code proto_ver} towards the remote (v4), {@code max_inflight} (32),
- * and the peer: {@code mosquitto} or the commit of an earlier release. {@code top} instead measures {@code traffic.count_topics}
+ * <p>Arguments: messages for each figure (100,000), QoS (1), {@code proto_ver} towards the remote (v5), {@code max_inflight} (auto),
+ * and the peer: {@code mosquitto} or the commit of a release from 0.4.0 on. {@code top} instead measures {@code traffic.count_topics}
  * beside the same build without it. Two services run side by side and take turns, and each figure is the median of their passes.
  */
 final class BridgeBench {
@@ -35,6 +35,7 @@ final class BridgeBench {
     static final long TICKS_PER_SECOND = 100;
     /** The local broker, the remote one, and {@code proto_ver} towards it. */
     static final String CONFIG = """
+            defaults = v2
             local { server = "%s" }
             remotes { far { server = "%s" } }
             bridges { bench { remote = far, filter_topic = "devices/#", remote_topic = "fwd/${topic}", proto_ver = %s } }
@@ -49,8 +50,8 @@ final class BridgeBench {
     BridgeBench(String[] args) {
         messages = args.length > 0 ? Integer.parseInt(args[0]) : 100_000;
         qos = args.length > 1 ? Integer.parseInt(args[1]) : 1;
-        version = args.length > 2 ? args[2] : "v4";
-        maxInflight = args.length > 3 ? args[3] : "32";
+        version = args.length > 2 ? args[2] : "v5";
+        maxInflight = args.length > 3 ? args[3] : "auto";
         peer = args.length > 4 ? args[4] : "mosquitto";
     }
 
@@ -189,8 +190,11 @@ final class BridgeBench {
                             .jvmOption("-XX:+UseG1GC")
                             .jvmOption("-Xmx512m")
                             .jvmOption("-XX:-UseDynamicNumberOfCompilerThreads")
+                            // As for mosquitto's bridge; otherwise a drain includes the back-off of the last
+                            // connection.
                             .config(CONFIG.formatted(local.address(), remote.address(), version)
-                                    + "bridges.bench.max_inflight = " + maxInflight + reconnectDelay()))
+                                    + "remotes.far.max_reconnect_delay_s = 1, bridges.bench.max_inflight = "
+                                    + maxInflight))
                     .start();
         }
 
@@ -219,11 +223,6 @@ final class BridgeBench {
             service.close();
             FileSystemUtils.deleteRecursively(data);
         }
-    }
-
-    /** As for mosquitto's bridge; otherwise a drain includes the back-off of the last connection. Earlier releases lack both settings. */
-    private String reconnectDelay() {
-        return maxInflight.equals("auto") || peer.equals("top") ? "\nremotes.far.max_reconnect_delay_s = 1" : "";
     }
 
     /** How fast the local broker gives messages to anybody. */

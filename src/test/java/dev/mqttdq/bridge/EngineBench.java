@@ -87,7 +87,7 @@ final class EngineBench {
 
     /** The pause is the longest gap between two new messages at the remote broker. The rate limit keeps the backlog from draining. */
     private void takeover(Mosquitto local, Mosquitto remote) throws Exception {
-        String config = BridgeBench.CONFIG.formatted(local.address(), remote.address(), "v4")
+        String config = BridgeBench.CONFIG.formatted(local.address(), remote.address(), "v5")
                 + "bridges.bench.max_publish_rate = 100";
         start("takeover", config).status().awaitOk("bench");
         System.out.println("\n| Signal to the owner | Backlog | Pause, s |\n|---|---:|---:|");

@@ -20,7 +20,7 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * Measures link utilization, alarm latency and bytes per message while a backlog drains over an emulated link, for this service and
- * for mosquitto's bridge, each with default and tuned settings. Arguments are links as {@code KBIT:RTT_MS},
+ * for mosquitto's bridge, the latter with default and tuned settings. Arguments are links as {@code KBIT:RTT_MS},
  * {@code metered} for only the {@link MeteredLinkBench}, or {@code batches CAPTURE [KBIT...]} for the {@link BatchedLinkBench}.
  */
 final class LinkBench {
@@ -28,11 +28,11 @@ final class LinkBench {
     private static final int PAYLOAD_BYTES = 256;
     private static final int PHASE_SECONDS = 10;
     private static final String CONFIG = """
-            defaults = %s
+            defaults = v2
             local.server = "%s"
             remotes.far.server = "127.0.0.1:%d"
-            bridges.bulk { remote = far, filter_topic = "devices/#", remote_topic = "${topic}"%s }
-            bridges.alarms { remote = far, filter_topic = "alarm", remote_topic = "${topic}"%s }
+            bridges.bulk { remote = far, filter_topic = "devices/#", remote_topic = "${topic}" }
+            bridges.alarms { remote = far, filter_topic = "alarm", remote_topic = "${topic}", priority = 9 }
             """;
 
     private final int kbit;
@@ -57,9 +57,7 @@ final class LinkBench {
                 "| Link | Bridge | Utilization | Alarm latency | Bytes per message |\n|---|---|---:|---:|---:|");
         for (String link : args.length > 0 ? List.of(args) : List.of("64:600", "10000:600", "50000:20")) {
             LinkBench bench = new LinkBench(link);
-            System.out.println(bench.service("v1", false));
-            System.out.println(bench.service("v2", false));
-            System.out.println(bench.service("v1", true));
+            System.out.println(bench.service());
             System.out.println(bench.mosquitto(false));
             System.out.println(bench.mosquitto(true));
         }
@@ -83,7 +81,7 @@ final class LinkBench {
         return broker;
     }
 
-    private String service(String defaults, boolean tuned) throws Exception {
+    private String service() throws Exception {
         Path data = Files.createTempDirectory("link-bench");
         try (Mosquitto remote = broker(65_535);
                 Mosquitto local = broker(1_000);
@@ -91,27 +89,17 @@ final class LinkBench {
                 ServiceProcess service = ServiceProcess.builder("link-bench", data)
                         // The default; tests turn the optimizing compiler off.
                         .jvmOption("-XX:TieredStopAtLevel=4")
-                        .config(CONFIG.formatted(
-                                defaults,
-                                local.address(),
-                                link.port(),
-                                tuned ? ", max_inflight = auto, proto_ver = v5" : "",
-                                tuned ? ", priority = 9" : ""))
+                        .config(CONFIG.formatted(local.address(), link.port()))
                         .start()
                         .awaitReady()) {
             service.status().awaitOk("bulk");
             service.status().awaitOk("alarms");
             // Stored first, so that the machine does not have to store and drain at once.
             operate(service, "pause");
-            return measure(
-                    tuned ? "mqtt-dq, auto window, priority, v5" : "mqtt-dq, defaults = " + defaults,
-                    local,
-                    remote,
-                    link,
-                    () -> {
-                        service.status().await("bulk", stats -> stats.enqueue() >= backlog());
-                        operate(service, "resume");
-                    });
+            return measure("mqtt-dq", local, remote, link, () -> {
+                service.status().await("bulk", stats -> stats.enqueue() >= backlog());
+                operate(service, "resume");
+            });
         } finally {
             FileSystemUtils.deleteRecursively(data);
         }

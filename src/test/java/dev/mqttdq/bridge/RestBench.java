@@ -5,18 +5,20 @@ import dev.mqttdq.testkit.ServiceProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import org.springframework.util.FileSystemUtils;
 
 /**
- * Measures what a service with one bridge takes when there is little to do: memory and processor time, minute
- * by minute, first without messages, then with 200 messages a second that come one by one. Prints a table in Markdown.
+ * Measures the resident memory of a service with one bridge, for each {@link Launch} at the same time: after an idle minute, and after a
+ * minute with 200 messages/s that arrive one by one. Prints a table in Markdown.
  *
- * <p>Arguments: the options of the JVM.
+ * <p>Arguments: JVM options for one more row.
  */
 final class RestBench {
 
-    private static final int MINUTES = 3;
-    private static final int IDLE_MINUTES = 1;
     private static final int PER_SECOND = 200;
     private static final int PAYLOAD_BYTES = 200;
     private static final long SECOND = 1_000_000_000L;
@@ -24,39 +26,51 @@ final class RestBench {
     private RestBench() {}
 
     public static void main(String[] options) throws Exception {
-        try (Mosquitto local = Mosquitto.builder().build();
-                Mosquitto remote = Mosquitto.builder().build()) {
-            local.start();
-            remote.start();
-            ServiceProcess.Builder builder = ServiceProcess.builder("rest", Files.createTempDirectory("rest-bench"))
-                    .plainJar()
-                    .jvmOption("-XX:TieredStopAtLevel=4")
-                    .config(BridgeBench.CONFIG.formatted(local.address(), remote.address(), "v4"));
-            for (String option : options) {
-                builder.jvmOption(option);
+        Path directory = Files.createTempDirectory("rest-bench");
+        Map<String, ServiceProcess> services = new LinkedHashMap<>();
+        try (Mosquitto local = BridgeBench.broker();
+                Mosquitto remote = BridgeBench.broker()) {
+            for (Launch launch : Launch.values()) {
+                services.put(launch.title, start(launch.applyTo(builder(directory, launch.name(), local, remote))));
             }
-            try (ServiceProcess service = builder.start().awaitReady();
-                    LoadClient publisher = new LoadClient(local.port(), "publisher")) {
-                service.status().awaitOk("bench");
-                System.out.println("| minute | messages/s | percent of a core | MB resident |");
-                System.out.println("|---|---:|---:|---:|");
-                for (int minute = 1; minute <= MINUTES; minute++) {
-                    minute(service.pid(), minute, minute <= IDLE_MINUTES ? 0 : PER_SECOND, publisher);
-                }
+            if (options.length > 0) {
+                services.put(
+                        "With the options",
+                        start(builder(directory, "options", local, remote).program(Launch.java(List.of(options)))));
             }
+            waitUntil(System.nanoTime() + 60 * SECOND);
+            Map<String, Long> idle = residentMegabytes(services);
+            publishForAMinute(local);
+            System.out.println("| Started with | Idle, MB | At 200 messages/s, MB |\n|---|---:|---:|");
+            residentMegabytes(services)
+                    .forEach(
+                            (title, loaded) -> System.out.printf("| %s | %d | %d |%n", title, idle.get(title), loaded));
+        } finally {
+            services.values().forEach(ServiceProcess::close);
+            FileSystemUtils.deleteRecursively(directory);
         }
     }
 
-    private static void minute(long pid, int minute, int perSecond, LoadClient publisher) throws Exception {
-        long before = ticks(pid);
-        long begun = System.nanoTime();
-        for (int i = 0; i < 60 * perSecond; i++) {
-            publisher.publishOne(i, 1, PAYLOAD_BYTES);
-            waitUntil(begun + (i + 1) * SECOND / perSecond);
+    private static ServiceProcess.Builder builder(Path directory, String name, Mosquitto local, Mosquitto remote) {
+        return ServiceProcess.builder("rest-" + name, directory.resolve(name))
+                .config(BridgeBench.CONFIG.formatted(local.address(), remote.address(), "v5")
+                        + "local.clientid_prefix = " + name + "-");
+    }
+
+    private static ServiceProcess start(ServiceProcess.Builder builder) {
+        ServiceProcess service = builder.start().awaitReady();
+        service.status().awaitOk("bench");
+        return service;
+    }
+
+    private static void publishForAMinute(Mosquitto local) throws Exception {
+        try (LoadClient publisher = new LoadClient(local.port(), "publisher")) {
+            long begun = System.nanoTime();
+            for (int i = 0; i < 60 * PER_SECOND; i++) {
+                publisher.publishOne(i, 1, PAYLOAD_BYTES);
+                waitUntil(begun + (i + 1) * SECOND / PER_SECOND);
+            }
         }
-        waitUntil(begun + 60 * SECOND);
-        double percent = (ticks(pid) - before) * 100.0 / BridgeBench.TICKS_PER_SECOND / 60;
-        System.out.printf("| %d | %d | %.1f | %d |%n", minute, perSecond, percent, residentMegabytes(pid));
     }
 
     private static void waitUntil(long nanoTime) {
@@ -65,15 +79,17 @@ final class RestBench {
         }
     }
 
-    private static long ticks(long pid) throws IOException {
-        return BridgeBench.ticks(Files.readString(Path.of("/proc/" + pid + "/stat")));
-    }
-
-    private static long residentMegabytes(long pid) throws IOException {
-        String line = Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream()
-                .filter(field -> field.startsWith("VmRSS"))
-                .findFirst()
-                .orElseThrow();
-        return Long.parseLong(line.replaceAll("\\D", "")) / 1024;
+    private static Map<String, Long> residentMegabytes(Map<String, ServiceProcess> services) throws IOException {
+        Map<String, Long> megabytes = new LinkedHashMap<>();
+        for (Map.Entry<String, ServiceProcess> service : services.entrySet()) {
+            String line = Files.readAllLines(
+                            Path.of("/proc/" + service.getValue().pid() + "/status"))
+                    .stream()
+                    .filter(field -> field.startsWith("VmRSS"))
+                    .findFirst()
+                    .orElseThrow();
+            megabytes.put(service.getKey(), Long.parseLong(line.replaceAll("\\D", "")) / 1024);
+        }
+        return megabytes;
     }
 }

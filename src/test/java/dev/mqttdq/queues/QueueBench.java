@@ -34,6 +34,7 @@ final class QueueBench {
     private static final int PAYLOAD_BYTES = 256;
     private static final int TOPICS = 20;
     private static final String CONFIG = """
+            defaults = v2
             local { server = "%s" }
             queues {
               declare { bench { topic_filter = "bench/#", is_lastvalue = false, consumer_max_inflight = 100 } }
@@ -56,6 +57,8 @@ final class QueueBench {
         int port = Ports.free();
         try (Mosquitto local = unlimited();
                 ServiceProcess service = ServiceProcess.builder("queue-bench", data)
+                        // The default; tests turn the optimizing compiler off.
+                        .jvmOption("-XX:TieredStopAtLevel=4")
                         .config(CONFIG.formatted(local.address(), port))
                         .start()
                         .awaitReady()) {

@@ -240,6 +240,7 @@ public final class ServiceProcess implements AutoCloseable {
         private final List<String> jvmOptions = new ArrayList<>(List.of("-Xmx256m"));
 
         private Supplier<List<String>> command = ServiceCommand::current;
+        private List<String> program = List.of();
         private boolean inside;
 
         private Builder(String name, Path dataDir) {
@@ -320,6 +321,12 @@ public final class ServiceProcess implements AutoCloseable {
             return command(ServiceCommand.plain(ServiceCommand.PACKAGED));
         }
 
+        /** Runs this command line, without the JVM options of the tests. */
+        public Builder program(List<String> line) {
+            program = line;
+            return this;
+        }
+
         Builder command(List<String> arguments) {
             command = () -> arguments;
             return this;
@@ -343,9 +350,12 @@ public final class ServiceProcess implements AutoCloseable {
             if (inside) {
                 return new ServiceProcess(new ServiceInside(arguments), log, ports.get(0), ports.get(1));
             }
-            List<String> line = new ArrayList<>(java());
-            line.addAll(jvmOptions);
-            line.addAll(command.get());
+            List<String> line = new ArrayList<>(program);
+            if (program.isEmpty()) {
+                line.addAll(java());
+                line.addAll(jvmOptions);
+                line.addAll(command.get());
+            }
             line.addAll(arguments);
             try {
                 ProcessBuilder builder = new ProcessBuilder(line)

@@ -1,0 +1,257 @@
+package dev.mqttdq.bridge;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.ServiceProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * Measures each {@link Launch} beside mosquitto's own bridge, with {@code mosquitto_pub} and {@code mosquitto_sub} as the clients. The
+ * bridges take turns, and each ratio is computed within a turn. Prints a table in Markdown.
+ *
+ * <p>Arguments: the number of measured turns (5), and the launches (all).
+ */
+final class ClientsBench {
+
+    /** mosquitto_pub exits too early once its packet IDs wrap. */
+    private static final int MESSAGES = 50_000;
+
+    private static final int PAYLOAD_BYTES = 256;
+    private static final int WARM_UP_TURNS = 3;
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    private final Path directory;
+    private final Path payloads;
+
+    /** In messages per second. */
+    private record Rates(double live, double draining) {}
+
+    private ClientsBench(Path directory) throws IOException {
+        this.directory = directory;
+        payloads = Files.write(directory.resolve("payloads"), Collections.nCopies(MESSAGES, "x".repeat(PAYLOAD_BYTES)));
+    }
+
+    public static void main(String[] args) throws Exception {
+        int turns = args.length > 0 ? Integer.parseInt(args[0]) : 5;
+        List<Launch> launches =
+                args.length > 1 ? Stream.of(args).skip(1).map(Launch::valueOf).toList() : List.of(Launch.values());
+        Path directory = Files.createTempDirectory("clients-bench");
+        try {
+            new ClientsBench(directory).run(turns, launches);
+        } finally {
+            FileSystemUtils.deleteRecursively(directory);
+        }
+    }
+
+    private void run(int turns, List<Launch> launches) throws Exception {
+        List<Subject> subjects = new ArrayList<>();
+        try {
+            subjects.add(new MosquittoBridge());
+            for (Launch launch : launches) {
+                subjects.add(new Service(launch));
+            }
+            for (int turn = -WARM_UP_TURNS; turn < turns; turn++) {
+                for (Subject subject : subjects) {
+                    Rates rates = new Rates(subject.live(), subject.draining());
+                    System.err.printf("%d %s: %s%n", turn, subject.title, rates);
+                    if (turn >= 0) {
+                        subject.turns.add(rates);
+                    }
+                }
+            }
+            System.out.println(
+                    "| Bridge | Live, messages/s | Ratio | Draining, messages/s | Ratio |\n|---|---:|---:|---:|---:|");
+            subjects.forEach(subject -> System.out.printf(
+                    "| %s | %s | %s |%n",
+                    subject.title,
+                    cells(subject, subjects.get(0), Rates::live),
+                    cells(subject, subjects.get(0), Rates::draining)));
+        } finally {
+            subjects.forEach(Subject::close);
+        }
+    }
+
+    /** The median rate, and the median and range of its ratio to the peer. */
+    private static String cells(Subject subject, Subject peer, ToDoubleFunction<Rates> phase) {
+        double[] rates = subject.turns.stream().mapToDouble(phase).toArray();
+        double[] ratios = IntStream.range(0, rates.length)
+                .mapToDouble(turn -> rates[turn] / phase.applyAsDouble(peer.turns.get(turn)))
+                .sorted()
+                .toArray();
+        double median = subject.turns.stream().mapToDouble(phase).sorted().toArray()[rates.length / 2];
+        return subject == peer
+                ? "%,.0f |".formatted(median)
+                : "%,.0f | %.2f (%.2f–%.2f)"
+                        .formatted(median, ratios[ratios.length / 2], ratios[0], ratios[ratios.length - 1]);
+    }
+
+    private static ProcessBuilder client(String program, Mosquitto broker, String... arguments) {
+        List<String> line = new ArrayList<>(List.of(program, "-p", Integer.toString(broker.port()), "-q", "1"));
+        line.addAll(List.of(arguments));
+        return new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT);
+    }
+
+    private static void awaitSuccess(Process process) throws IOException, InterruptedException {
+        if (!process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+            process.destroyForcibly();
+            throw new IOException("a mosquitto client failed or timed out");
+        }
+    }
+
+    /** One bridge with its two brokers. */
+    private abstract class Subject {
+        final String title;
+        final Mosquitto remote = BridgeBench.broker();
+        final List<Rates> turns = new ArrayList<>();
+        private final Path arrivals = directory.resolve("arrivals");
+
+        Subject(String title) {
+            this.title = title;
+        }
+
+        abstract Mosquitto local();
+
+        abstract void awaitStored();
+
+        abstract void freeze();
+
+        abstract void thaw();
+
+        void close() {
+            local().close();
+            remote.close();
+        }
+
+        double live() throws Exception {
+            Process subscriber = subscribe();
+            publish();
+            return rate(subscriber);
+        }
+
+        double draining() throws Exception {
+            remote.stop();
+            publish();
+            awaitStored();
+            // The remote keeps nothing, so the subscriber must connect before the bridge does.
+            freeze();
+            remote.start();
+            Process subscriber = subscribe();
+            thaw();
+            return rate(subscriber);
+        }
+
+        private void publish() throws Exception {
+            awaitSuccess(client("mosquitto_pub", local(), "-t", "devices/7", "-l")
+                    .redirectInput(payloads.toFile())
+                    .start());
+        }
+
+        /** The retained message shows that the subscription exists. */
+        private Process subscribe() throws Exception {
+            awaitSuccess(client("mosquitto_pub", remote, "-t", "fwd/ready", "-r", "-m", "1")
+                    .start());
+            Process subscriber = client(
+                            "mosquitto_sub", remote, "-t", "fwd/#", "-F", "%U", "-C", Integer.toString(MESSAGES + 1))
+                    .redirectOutput(arrivals.toFile())
+                    .start();
+            await().atMost(PATIENCE).until(() -> Files.size(arrivals) > 0);
+            return subscriber;
+        }
+
+        /** From the first message to the last, so that the back-off before a reconnect does not count. */
+        private double rate(Process subscriber) throws Exception {
+            awaitSuccess(subscriber);
+            List<String> seconds = Files.readAllLines(arrivals);
+            return MESSAGES / (Double.parseDouble(seconds.get(MESSAGES)) - Double.parseDouble(seconds.get(1)));
+        }
+    }
+
+    private final class MosquittoBridge extends Subject {
+        private final Mosquitto local = LinkBench.broker(
+                1_000,
+                "connection c",
+                "address " + remote.address(),
+                "topic devices/# out 1 \"\" fwd/",
+                "cleansession false",
+                "restart_timeout 1 1");
+
+        MosquittoBridge() {
+            super("mosquitto, in memory");
+        }
+
+        @Override
+        Mosquitto local() {
+            return local;
+        }
+
+        /** The broker has queued a message when it acknowledges it. */
+        @Override
+        void awaitStored() {}
+
+        @Override
+        void freeze() {
+            local.freeze();
+        }
+
+        @Override
+        void thaw() {
+            local.thaw();
+        }
+    }
+
+    private final class Service extends Subject {
+        private final Mosquitto local = BridgeBench.broker();
+        private final ServiceProcess service;
+        private long published;
+
+        Service(Launch launch) throws IOException {
+            super(launch.title);
+            service = launch.applyTo(ServiceProcess.builder("clients-" + launch, directory.resolve(launch.name())))
+                    .config(BridgeBench.CONFIG.formatted(local.address(), remote.address(), "v5")
+                            + "remotes.far.max_reconnect_delay_s = 1")
+                    .start()
+                    .awaitReady();
+            service.status().awaitOk("bench");
+        }
+
+        @Override
+        Mosquitto local() {
+            return local;
+        }
+
+        /** A turn publishes twice. */
+        @Override
+        void awaitStored() {
+            published += 2 * MESSAGES;
+            service.status().await("bench", stats -> stats.enqueue() >= published);
+        }
+
+        @Override
+        void freeze() {
+            service.freeze();
+        }
+
+        @Override
+        void thaw() {
+            service.thaw();
+        }
+
+        @Override
+        void close() {
+            service.close();
+            super.close();
+        }
+    }
+}
