@@ -104,7 +104,8 @@ final class Bridge implements Running {
         this.partitions = partitions;
         String name = settings.name();
         ingressLoop = context.network().ingressLoop(name, context.nanoTime());
-        ClientRuntime runtime = new ClientRuntime(ingressLoop, context.network(), context.wallClock(), lease);
+        ClientRuntime runtime =
+                new ClientRuntime(ingressLoop, context.network(), context.wallClock(), lease, context.systemClock());
         EnqueueCounter enqueued = new EnqueueCounter(name, counters.queue(), counters::enqueued, context.nanoTime());
         streams = settings.batch().isEnabled()
                 ? partitions.present().stream()

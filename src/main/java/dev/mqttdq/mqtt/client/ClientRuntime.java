@@ -10,8 +10,14 @@ import java.time.InstantSource;
  * @param loop owns their state
  * @param network serves their connections
  * @param lease must be held to connect
+ * @param systemClock for times that other machines see; unlike {@code wallClock}, it follows the steps of the system clock
  */
-public record ClientRuntime(EventLoop loop, Network network, InstantSource wallClock, Lease lease) {
+public record ClientRuntime(
+        EventLoop loop, Network network, InstantSource wallClock, Lease lease, InstantSource systemClock) {
+
+    public ClientRuntime(EventLoop loop, Network network, InstantSource wallClock, Lease lease) {
+        this(loop, network, wallClock, lease, wallClock);
+    }
 
     public ClientRuntime(EventLoop loop, Network network, InstantSource wallClock) {
         this(loop, network, wallClock, Lease.PERMANENT);

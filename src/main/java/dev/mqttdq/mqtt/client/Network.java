@@ -57,6 +57,8 @@ public final class Network implements AutoCloseable {
     /** By server and exact client ID, or by remote and index among its connections. */
     private final Map<List<Object>, SharedConnection> shared = new ConcurrentHashMap<>();
 
+    private int runId;
+
     /** Without SSL bundles. */
     public Network() {
         this(new NioPlatform());
@@ -93,6 +95,14 @@ public final class Network implements AutoCloseable {
     /** For jitter and identifiers. */
     public RandomGenerator random() {
         return platform.random();
+    }
+
+    /** A random number that identifies this process; never 0. */
+    public synchronized int runId() {
+        while (runId == 0) {
+            runId = random().nextInt();
+        }
+        return runId;
     }
 
     /** The memory budget for received messages that are not stored yet. Outgoing messages may take as much again. */

@@ -20,6 +20,7 @@ public final class SourceMonitor {
     /** In order of severity. An event expires; any other warning stays until it is cleared. */
     public enum Kind implements Labelled {
         CLIENT_ID_CONFLICT(false),
+        SITE_CONFLICT(true),
         SHARED_SESSION_BLOCKED(false),
         SESSION_LOST(true),
         BROKER_DROPS(true),
@@ -113,6 +114,15 @@ public final class SourceMonitor {
                 Printable.of(topic)
                         + " is a Sparkplug topic, which needs order across topics, but the bridge has several partitions",
                 "Set buffer_pool_size = 1 and pool_size = 1");
+    }
+
+    /** A message was skipped for a site tag that another running instance has added. */
+    public void siteConflict(String site, String topic) {
+        warnRarely(
+                Kind.SITE_CONFLICT,
+                "another instance uses the same site '" + Printable.of(site) + "', so its message for "
+                        + Printable.of(topic) + " was skipped as an echo",
+                "Give each site its own value of site, such as ${site_id}");
     }
 
     /** A batch has arrived without its predecessor, and its sender does not ask for receipts. */
