@@ -1,5 +1,6 @@
 package dev.mqttdq.egress;
 
+import java.util.function.Consumer;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.batch.BatchSender;
 import dev.mqttdq.egress.feed.ConnectorContext;
@@ -250,7 +251,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         }
         this.connection = connection;
         sender.connected(connack, health.connected(session.server().toString(), now()));
-        isolation.connected(now());
+        isolation.connected(connection, now());
         demand.connected();
         if (state == ConnectorState.CONNECTING) {
             enter(resuming ? ConnectorState.RESUMING : ConnectorState.GATED);
@@ -308,8 +309,8 @@ final class Connector implements ConnectionListener<PublishingConnection> {
                 && !isolation.isActive()
                 && inflight.stream().anyMatch(delivery -> delivery.publish().qos() == Qos.EXACTLY_ONCE);
         if (!resumable || !resumption.suspend()) {
-            sender.requeue(new PublishFailure(
-                    isolation.attribute(reason, inflight, proven, session::reconnectAfter, now()), reason));
+            Consumer<Duration> reconnectAfter = delay -> loop.execute(() -> session.reconnectAfter(delay));
+            sender.requeue(new PublishFailure(isolation.attribute(reason, inflight, proven, reconnectAfter, now()), reason));
         }
     }
 

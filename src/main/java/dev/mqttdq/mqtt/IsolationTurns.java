@@ -1,12 +1,15 @@
 package dev.mqttdq.mqtt;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Lets the users of a connection search for poison messages one at a time. A search has to see the connection survive without its
- * suspect, which never happens while another user tests a suspect of its own. Thread-safe.
+ * Lets the users of a connection test suspected poison messages one at a time. A test has to see the connection survive without its
+ * suspect, which never happens while another user tests a suspect of its own. The others keep sending their unsuspected messages, and
+ * return as soon as the connection is open again. Thread-safe.
  */
 public final class IsolationTurns {
 
@@ -16,9 +19,12 @@ public final class IsolationTurns {
     /** When each user last asked. The first has the turn. */
     private final Map<Object, Long> queue = new LinkedHashMap<>();
 
-    private long turnSince;
+    private final List<Runnable> bystanders = new ArrayList<>();
 
-    /** Whether it is this user's turn. Ask repeatedly until the search is over, then {@link #leave}. */
+    private long turnSince;
+    private volatile int inflightAtClose;
+
+    /** Whether it is this user's turn. Ask repeatedly until the round is over, then {@link #leave}. */
     public synchronized boolean tryTake(Object user, long now) {
         if (queue.isEmpty()) {
             turnSince = now;
@@ -33,8 +39,34 @@ public final class IsolationTurns {
         return holder().equals(user);
     }
 
-    public synchronized void leave(Object user) {
+    public synchronized void leave(Object user, long now) {
+        if (!queue.isEmpty() && holder().equals(user)) {
+            turnSince = now;
+        }
         queue.remove(user);
+    }
+
+    /** The connection has closed with this many messages of all users in flight. */
+    public void closed(int inflight) {
+        inflightAtClose = inflight;
+    }
+
+    public int inflightAtClose() {
+        return inflightAtClose;
+    }
+
+    /** Runs a task once when another user has opened the connection again, so that this one need not wait for its back-off. */
+    public synchronized void whenReopened(Runnable rejoin) {
+        bystanders.add(rejoin);
+    }
+
+    public void reopened() {
+        List<Runnable> waiting;
+        synchronized (this) {
+            waiting = List.copyOf(bystanders);
+            bystanders.clear();
+        }
+        waiting.forEach(Runnable::run);
     }
 
     private Object holder() {

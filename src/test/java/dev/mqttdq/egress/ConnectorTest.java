@@ -1,5 +1,6 @@
 package dev.mqttdq.egress;
 
+import java.util.Objects;
 import static dev.mqttdq.simulation.SimulatedRemote.LATENCY;
 import static dev.mqttdq.simulation.SimulatedRemote.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -110,11 +111,50 @@ class ConnectorTest {
     }
 
     @Test
+    void thePauseForARemoteQuotaShowsInTheStatus() {
+        remote.setQuota(30);
+        ConnectorPool pool = connect(bridge(), queue);
+        append(queue, 200, Qos.AT_LEAST_ONCE, 10);
+        remote.runUntil("it pauses", () -> pool.isConnected() && problem(pool).contains("s after each close"));
+
+        assertThat(cause(pool)).isEqualTo(Cause.RATE_LIMITED);
+        remote.setQuota(0);
+        remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
+        assertThat(problem(pool)).isEmpty();
+    }
+
+    @Test
+    void aSuspectedQuotaNeitherHidesNorPreventsAPoisonDiagnosis() {
+        remote.setQuota(30);
+        ConnectorPool pool = connect(bridge(), queue);
+        append(queue, 200, Qos.AT_LEAST_ONCE, 10);
+        remote.runUntil("it slows down", () -> problem(pool).contains("publishes at most"));
+        remote.setQuota(0);
+        remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
+
+        queue.append(remote.poison("poison"));
+        remote.runUntil("the message is named", () -> problem(pool).contains("after publishing to out/poison"));
+        assertThat(cause(pool)).isEqualTo(Cause.POISON_SUSPECTED);
+        assertThat(problem(pool)).contains("publishes at most");
+
+        for (int i = 0; i < 120 && !queue.settled().containsKey(200L); i++) {
+            append(queue, 1, Qos.AT_LEAST_ONCE, 10);
+            remote.runFor(Duration.ofSeconds(1));
+        }
+        assertThat(queue.settled()).containsEntry(200L, Settlement.dropped(DropReason.HUNG_UP));
+    }
+
+    private static String problem(ConnectorPool pool) {
+        return Objects.requireNonNullElse(pool.snapshots().get(0).problem(), "");
+    }
+
+    @Test
     void theRateThatARemoteHasEnforcedExpires() {
         remote.setQuota(30);
         ConnectorPool pool = connect(bridge(), queue);
         append(queue, 200, Qos.AT_LEAST_ONCE, 10);
-        remote.runUntil("it slows down", () -> pool.snapshots().get(0).cause() == Cause.RATE_LIMITED);
+        remote.runUntil("it slows down", () -> problem(pool).contains("publishes at most"));
+        assertThat(cause(pool)).isEqualTo(Cause.RATE_LIMITED);
         assertThat(pool.snapshots().get(0).problem()).contains("publishes at most 2.", "set max_publish_rate");
 
         remote.setQuota(0);

@@ -25,7 +25,7 @@ class IsolationTurnsTest {
     void aUserThatLeavesOrStopsRequestingBlocksNoOther() {
         assertThat(take("finishes", 0)).isTrue();
         assertThat(take("stopped", 0)).isFalse();
-        turns.leave("finishes");
+        turns.leave("finishes", 0);
 
         assertThat(take("waiting", 1)).isFalse();
         assertThat(take("waiting", 30)).isTrue();

@@ -116,6 +116,11 @@ public final class RemoteQuota {
             return null;
         }
         synchronized (this) {
+            if (pace == null && now - pausedUntil < 0) {
+                return "the remote appears to close the connection above some message rate, so the bridge pauses for "
+                        + Duration.ofNanos(pause).toSeconds()
+                        + " s after each close; set max_publish_rate to the remote's limit";
+            }
             return pace == null
                     ? null
                     : String.format(

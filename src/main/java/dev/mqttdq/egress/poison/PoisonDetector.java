@@ -44,6 +44,15 @@ public final class PoisonDetector {
 
     private static final int ROUNDS_ON_UNSTABLE_LINK = 3;
 
+    /** The right to close a shared connection with a test. */
+    interface Turn {
+
+        /** Whether it is this search's turn; if not, the search queues for it. */
+        boolean take(long now);
+
+        void leave(long now);
+    }
+
     private enum State {
         IDLE,
         /** Looks for a control in another topic that is unlike the failed messages. */
@@ -59,10 +68,26 @@ public final class PoisonDetector {
         /** Sends a suspect without a preceding control, in case the remote has recovered. */
         RETRY,
         RETEST,
-        CONFIRM
+        CONFIRM;
+
+        /** Whether it sends a message that is expected to fail. */
+        boolean isTest() {
+            return this != IDLE && this != CONTROL && this != OBSERVE && this != YIELD;
+        }
     }
 
+    private static final Turn ALWAYS = new Turn() {
+        @Override
+        public boolean take(long now) {
+            return true;
+        }
+
+        @Override
+        public void leave(long now) {}
+    };
+
     private final RemoteQuota quota;
+    private final Turn turn;
     private final Suspects suspects = new Suspects();
     private final Set<String> skippedTopics = new HashSet<>();
     private State state = State.IDLE;
@@ -71,6 +96,9 @@ public final class PoisonDetector {
     private long stateSince;
     private long searchSince;
     private long lastFailure;
+    /** Only a message that was sent after this time counts as a control. */
+    private long controlAfter;
+
     private long lastRetest;
     private long lastOtherClose;
     private long unstableUntil;
@@ -87,9 +115,16 @@ public final class PoisonDetector {
     private int identified;
     private boolean sameTopicTried;
 
-    public PoisonDetector(RemoteQuota quota, long now) {
+    /** For a connection without other users. */
+    PoisonDetector(RemoteQuota quota, long now) {
+        this(quota, ALWAYS, now);
+    }
+
+    PoisonDetector(RemoteQuota quota, Turn turn, long now) {
         this.quota = quota;
+        this.turn = turn;
         lastFailure = now - MINUTE;
+        controlAfter = lastFailure;
         lastOtherClose = now;
         unstableUntil = now;
     }
@@ -98,12 +133,17 @@ public final class PoisonDetector {
         return state != State.IDLE;
     }
 
+    /** Whether the next message is expected to close the connection. */
+    boolean isTesting() {
+        return state.isTest();
+    }
+
     /** Whether a suspect has failed repeatedly, and no message was acknowledged since. */
     public boolean needsControl(long lastAccepted) {
         return state == State.CONTROL
                 && current != null
                 && current.closes >= CLOSES_BEFORE_REORDERING
-                && lastAccepted - lastFailure <= 0;
+                && lastAccepted - controlAfter <= 0;
     }
 
     public boolean isSuspected(String topic) {
@@ -164,11 +204,21 @@ public final class PoisonDetector {
         State next = suspects.isEmpty()
                 ? State.IDLE
                 : current == null ? State.CONTROL : next(current, exhausted, lastAccepted, now);
-        if (next == state && current != null) {
+        next = inTurn(next, now);
+        // A pass that has used up its time while another search has the turn begins again, so that other topics keep flowing.
+        if (next == state && current != null && !(state == State.YIELD && hasYielded(now))) {
             return false;
         }
         enter(next, now);
         return true;
+    }
+
+    /** The wanted state or, while another search has the turn, the one in which to wait for it. */
+    private State inTurn(State wanted, long now) {
+        if (wanted == state || wanted == State.IDLE || wanted == State.CONTROL || turn.take(now)) {
+            return wanted;
+        }
+        return wanted.isTest() && wanted != State.RETEST ? State.CONTROL : State.YIELD;
     }
 
     private State next(Suspect suspect, boolean exhausted, long lastAccepted, long now) {
@@ -183,7 +233,7 @@ public final class PoisonDetector {
                 yield exhausted ? State.CONTROL : state;
             }
             default -> {
-                if (lastAccepted - lastFailure > 0) {
+                if (lastAccepted - controlAfter > 0) {
                     failuresInARow = 0;
                     messagesFailedInARow = 0;
                     yield now - searchSince < EXCLUSIVE_SEARCH && suspect.closes > 0 ? State.OBSERVE : State.YIELD;
@@ -201,7 +251,8 @@ public final class PoisonDetector {
         }
         if (skippedTopics.isEmpty()
                 && !sameTopicTried
-                && suspect.closes >= CLOSES_BEFORE_REORDERING * requiredRounds(now)) {
+                && suspect.closes >= CLOSES_BEFORE_REORDERING * requiredRounds(now)
+                && turn.take(now)) {
             sameTopicTried = true;
             return State.SAME_TOPIC_CONTROL;
         }
@@ -218,6 +269,7 @@ public final class PoisonDetector {
         if (state == State.IDLE) {
             current = null;
             problem = null;
+            turn.leave(now);
         } else if (state == State.OBSERVE || state == State.YIELD) {
             current = suspects.mostSuspicious();
         } else if (state == State.RETRY || current == null) {
@@ -258,6 +310,13 @@ public final class PoisonDetector {
     /** Starts the time of the current pass again, on a new connection or after a wait. */
     public void restartPass(long now) {
         stateSince = now;
+    }
+
+    /** A rate limit keeps a control from being sent, which must not use up the time for finding one. */
+    void throttled(long now) {
+        if (state == State.CONTROL || state.isTest()) {
+            stateSince = now;
+        }
     }
 
     /** The remote responded to a message. */
@@ -314,6 +373,7 @@ public final class PoisonDetector {
         messagesFailedInARow += messagesFailedInARow > 0 && current != null && current.is(message) ? 0 : 1;
         failuresInARow++;
         lastFailure = now;
+        controlAfter = now;
         // Retries are paced while connected, so that they do not delay new messages.
         reconnectDelay = state == State.RETRY || state == State.SIMILAR_CONTROL ? FIRST_DELAY : delay();
         // A single failure is usually just a network fault.
@@ -322,6 +382,7 @@ public final class PoisonDetector {
         current = suspect;
         if (!suspect.is(message)) {
             suspect.failedControl = message.offset();
+            turn.leave(now);
             enter(State.CONTROL, now);
         } else if (isPoison(suspect, closedByPeer && now - sentAt <= DIRECTLY + 4 * roundTrip, now - sentAt, now)) {
             return PublishFailure.Kind.POISON;
@@ -352,7 +413,10 @@ public final class PoisonDetector {
                     && state != State.RETEST
                     && state != State.CONFIRM
                     && now - lastRetest >= MAX_WITHOUT_RETEST;
-            enter(overdue ? State.RETRY : State.CONTROL, now);
+            if (state != State.CONTROL && state != State.YIELD) {
+                turn.leave(now);
+            }
+            enter(overdue ? inTurn(State.RETRY, now) : State.CONTROL, now);
         }
         return poison;
     }
@@ -364,8 +428,16 @@ public final class PoisonDetector {
         if (otherCloses >= CLOSES_OF_UNSTABLE_LINK || (idle && state != State.IDLE)) {
             unstableUntil = now + MINUTE;
         }
-        if (state != State.YIELD || idle || now - lastRetest >= MAX_WITHOUT_RETEST) {
-            enter(State.RETRY, now);
+        if (state != State.IDLE && (state != State.YIELD || idle || now - lastRetest >= MAX_WITHOUT_RETEST)) {
+            enter(inTurn(State.RETRY, now), now);
+        }
+    }
+
+    /** Another user's message was alone in flight at a close. That says nothing about the link, but the remote may refuse everything now. */
+    void closedOnOtherUser(long now) {
+        controlAfter = now;
+        if (state != State.IDLE) {
+            enter(State.CONTROL, now);
         }
     }
 

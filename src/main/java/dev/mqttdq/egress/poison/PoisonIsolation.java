@@ -22,6 +22,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PoisonIsolation {
 
+    /** A short restriction follows many an ordinary disconnect. */
+    private static final long VISIBLE_AFTER = Duration.ofSeconds(5).toNanos();
+
+    private static final DeliveryProblem RESTRICTED = new DeliveryProblem(
+            DeliveryProblem.Cause.POISON_SUSPECTED,
+            "the connection has closed with messages in flight, so they are sent one at a time to find out whether one is the cause");
+
     private final PartitionFeeds feeds;
     private final PoisonDetector detector;
     private final AtomicLong lastAcceptedOfBridge;
@@ -34,15 +41,19 @@ public final class PoisonIsolation {
     /** Whether a control was borrowed since the last disconnect. */
     private boolean borrowedOnConnection;
 
-    /** Where this connector has queued for its turn to search on a shared connection. */
+    /** Those of the current or last connection; null if that has no other users. */
     private @Nullable IsolationTurns turns;
+    /** Whether the only message of this connector was in flight among those of other users at a close. */
+    private boolean interruptedAmongOthers;
+    /** Since when sending has been restricted without an outage; null if it is not. */
+    private @Nullable Long restrictedSince;
 
     /** @param lastAcceptedOfBridge shared between connectors, because a message that any of them delivers serves as a control */
     public PoisonIsolation(PartitionFeeds feeds, AtomicLong lastAcceptedOfBridge, RemoteQuota quota, long now) {
         this.feeds = feeds;
         this.lastAcceptedOfBridge = lastAcceptedOfBridge;
         this.quota = quota;
-        detector = new PoisonDetector(quota, now);
+        detector = new PoisonDetector(quota, new SharedTurn(), now);
         lastAccepted = now;
     }
 
@@ -62,14 +73,25 @@ public final class PoisonIsolation {
     /** For the status; null unless publishing has failed repeatedly. */
     public @Nullable DeliveryProblem problem(long now) {
         String limited = quota.problem(now);
+        String suspected = detector.problem();
+        if (suspected != null) {
+            return new DeliveryProblem(
+                    DeliveryProblem.Cause.POISON_SUSPECTED, limited == null ? suspected : suspected + "; " + limited);
+        }
         if (limited != null) {
             return new DeliveryProblem(DeliveryProblem.Cause.RATE_LIMITED, limited);
         }
-        String text = detector.problem();
-        return text == null ? null : new DeliveryProblem(DeliveryProblem.Cause.POISON_SUSPECTED, text);
+        return restrictedSince != null && now - restrictedSince >= VISIBLE_AFTER && isActive() ? RESTRICTED : null;
     }
 
-    public void connected(long now) {
+    public void connected(PublishingConnection connection, long now) {
+        if (turns != null && turns != connection.isolationTurns()) {
+            turns.leave(this, now);
+        }
+        turns = connection.isolationTurns();
+        if (restrictedSince == null && isActive()) {
+            restrictedSince = now;
+        }
         borrowedOnConnection = false;
         detector.restartPass(now);
     }
@@ -77,6 +99,7 @@ public final class PoisonIsolation {
     /** An outage explains the failures so far. A reconnect or session check of our own does not. */
     public void connectFailed(RemoteException reason, long now) {
         if (!reason.isOwnReconnect() && !reason.isFailedSessionCheck()) {
+            restrictedSince = null;
             detector.reset(now);
         }
     }
@@ -96,7 +119,7 @@ public final class PoisonIsolation {
      * each is sent alone next time if the failure looks repeatable.
      *
      * @param proven whether the remote had responded to a message on the connection
-     * @param reconnectAfter receives the delay that replaces the connection back-off, if there is one
+     * @param reconnectAfter receives the delay that replaces the connection back-off, if there is one; may be called later, on any thread
      */
     public PublishFailure.Kind attribute(
             RemoteException reason,
@@ -107,6 +130,8 @@ public final class PoisonIsolation {
         if (reason.isOwnReconnect()) {
             return PublishFailure.Kind.INTERRUPTED;
         }
+        restrictedSince = isActive() ? restrictedSince : null;
+        int onConnection = turns != null && reason.isOfOthers() ? turns.inflightAtClose() : inflight.size();
         if (reason.isHangUp() && !inflight.isEmpty()) {
             quota.closed(now);
         }
@@ -118,17 +143,25 @@ public final class PoisonIsolation {
                     detector.failedAlone(alone.message(), alone.publish(), reason.isHangUp(), alone.sentAtNanos(), now);
             reconnectAfter.accept(detector.reconnectDelay());
             return kind;
+        } else if (onConnection == 1) {
+            // The messages of this connector were not written yet.
+            detector.closedOnOtherUser(now);
         } else {
-            detector.connectionLost(inflight.isEmpty(), now);
+            interruptedAmongOthers |= inflight.size() == 1;
+            detector.connectionLost(onConnection == 0 && inflight.isEmpty(), now);
             if (!proven || inflight.stream().anyMatch(Delivery::wasInterruptedBefore)) {
                 feeds.forEach(PartitionFeed::suspectInflight);
             }
+        }
+        if (turns != null && onConnection > 0) {
+            turns.whenReopened(() -> reconnectAfter.accept(Duration.ZERO));
         }
         return PublishFailure.Kind.INTERRUPTED;
     }
 
     /** @param accepted false if the remote responded with an error */
     public void responded(Delivery delivery, boolean accepted, long now) {
+        interruptedAmongOthers = false;
         if (accepted) {
             lastAccepted = delivery.sentAtNanos();
             quota.accepted();
@@ -146,19 +179,17 @@ public final class PoisonIsolation {
         lastAcceptedOfBridge.accumulateAndGet(lastAccepted, (one, other) -> one - other > 0 ? one : other);
     }
 
-    /** False while this connector searches, and another user of its connection is doing the same. */
-    public boolean takeTurn(PublishingConnection connection, long now) {
-        if (isSearching()) {
-            turns = connection.isolationTurns();
-            if (turns != null && !turns.tryTake(this, now)) {
-                detector.restartPass(now);
-                return false;
-            }
-        } else if (turns != null) {
-            turns.leave(this);
-            turns = null;
-        }
-        return true;
+    /**
+     * Whether nothing of other users may be in flight beside the next message. That stops a whole shared connection for a round trip, so
+     * it is reserved for messages that have failed before.
+     */
+    public boolean needsWholeConnection() {
+        return turns == null || interruptedAmongOthers || detector.isTesting();
+    }
+
+    /** A rate limit holds the next message back. */
+    public void throttled(long now) {
+        detector.throttled(now);
     }
 
     /** Starts the next pass of the search if this one is complete. Call it while connected, with nothing in flight. */
@@ -213,5 +244,20 @@ public final class PoisonIsolation {
             feed.skip(stored);
         }
         return stored;
+    }
+
+    private final class SharedTurn implements PoisonDetector.Turn {
+
+        @Override
+        public boolean take(long now) {
+            return turns == null || turns.tryTake(PoisonIsolation.this, now);
+        }
+
+        @Override
+        public void leave(long now) {
+            if (turns != null) {
+                turns.leave(PoisonIsolation.this, now);
+            }
+        }
     }
 }

@@ -95,7 +95,7 @@ public final class MessageSender extends Sender implements Delivery.Owner {
 
     @Override
     protected void fill(PublishingConnection connection, ConnectorState state, boolean publishing) {
-        if (publishing && isolation.takeTurn(connection, now())) {
+        if (publishing) {
             if (isolation.isSearching()) {
                 search(connection);
             }
@@ -109,6 +109,9 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     }
 
     private void search(PublishingConnection connection) {
+        if (flow.throttledFor(now()) > 0) {
+            isolation.throttled(now());
+        }
         if (isIdle() && !awaitsControl()) {
             StoredMessage copy = isolation.borrowedControl();
             if (copy != null && outgoing(copy) instanceof Outgoing.Send send) {
@@ -156,7 +159,7 @@ public final class MessageSender extends Sender implements Delivery.Owner {
             emptyFeeds = eligible && takeNext(feed, deliveries, now) ? 0 : emptyFeeds + 1;
         }
         if (!deliveries.isEmpty()) {
-            transmit(connection, limit == 1, deliveries);
+            transmit(connection, limit == 1 && isolation.needsWholeConnection(), deliveries);
         }
         if (flow.throttledFor(now) > 0) {
             pump.runWithin(Duration.ofNanos(flow.throttledFor(now)));

@@ -102,6 +102,11 @@ public final class PublishWindow {
         return inflight == 0;
     }
 
+    /** The messages of all senders that are written and not yet acknowledged. */
+    public int inflight() {
+        return inflight;
+    }
+
     /** Whether the only message in flight is this sender's, so that it may be the cause of a disconnect. */
     public boolean isAlone(Sender sender) {
         return inflight == 1 && sender.inflight == 1;

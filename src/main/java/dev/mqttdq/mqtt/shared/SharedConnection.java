@@ -204,6 +204,7 @@ public final class SharedConnection {
             ticks = thread.scheduleWithFixedDelay(
                     () -> session.tick(accepted.awaitsResponse()), 1, 1, TimeUnit.SECONDS);
             List.copyOf(users).forEach(user -> user.connected(accepted, session, limits));
+            isolationTurns.reopened();
         }
 
         @Override

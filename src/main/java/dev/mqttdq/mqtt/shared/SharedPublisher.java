@@ -48,6 +48,9 @@ public final class SharedPublisher extends ConnectionUser implements PublishingC
     void disconnected(RemoteException reason) {
         BrokerConnection last = connection;
         connection = null;
+        if (last != null) {
+            shared.isolationTurns.closed(last.window().inflight());
+        }
         listener.disconnected(mayBeOfOthers(last) ? reason.ofOthers() : reason);
     }
 

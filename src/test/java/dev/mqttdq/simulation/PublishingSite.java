@@ -1,0 +1,126 @@
+package dev.mqttdq.simulation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.egress.ConnectorPool;
+import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.egress.feed.SendGate;
+import dev.mqttdq.egress.feed.SendingContext;
+import dev.mqttdq.egress.flow.RemoteLinks;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicHash;
+import dev.mqttdq.mqtt.client.ClientRuntime;
+import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.store.Settlement;
+import dev.mqttdq.testkit.BridgeSettingsBuilder;
+import dev.mqttdq.testkit.MemoryQueue;
+import dev.mqttdq.testkit.RemoteSide;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/** The production connectors of several bridges, publishing from memory to one {@link DenyingBroker} in virtual time. */
+final class PublishingSite implements AutoCloseable {
+
+    /** The sending half of a bridge. */
+    record Outbound(ConnectorPool connectors, List<MemoryQueue> partitions) {
+
+        void append(String topic, int number, Qos qos) {
+            partitions
+                    .get(TopicHash.partition(topic, partitions.size()))
+                    .append(new BridgeMessage(
+                            topic, Integer.toString(number).getBytes(UTF_8), qos, false, 0, MessageProperties.NONE));
+        }
+
+        long queued() {
+            return partitions.stream()
+                    .mapToLong(partition -> partition.snapshot().messages())
+                    .sum();
+        }
+
+        /** The topic of each dropped message. */
+        List<String> dropped() {
+            List<String> topics = new ArrayList<>();
+            partitions.forEach(partition -> partition.settled().forEach((offset, settlement) -> {
+                if (!settlement.equals(Settlement.PUBLISHED)) {
+                    topics.add(partition.topic(offset));
+                }
+            }));
+            return topics;
+        }
+    }
+
+    final Random random;
+    private final Scheduler scheduler;
+    final DenyingBroker broker;
+    final Link link;
+
+    private final Trace trace;
+    private final LogCapture logs;
+    private final Network network;
+    private final RemoteLinks links = new RemoteLinks();
+
+    PublishingSite(long seed, Duration roundTrip) {
+        random = new Random(new Random(seed).nextLong());
+        scheduler = new Scheduler(random);
+        trace = new Trace(scheduler);
+        logs = new LogCapture(scheduler, trace);
+        broker = new DenyingBroker(trace);
+        link = new Link(scheduler, broker, roundTrip.dividedBy(2));
+        network = new Network(new SimulatedPlatform(scheduler, random, port -> link));
+    }
+
+    /** Starts a bridge with one partition per connector, and waits until it is connected. */
+    Outbound start(BridgeSettingsBuilder builder) {
+        BridgeSettings settings = builder.build(Path.of(""));
+        List<MemoryQueue> partitions =
+                Stream.generate(MemoryQueue::new).limit(settings.poolSize()).toList();
+        ConnectorPool pool = new ConnectorPool(
+                settings,
+                List.copyOf(partitions),
+                new ClientRuntime(
+                        network.ingressLoop(settings.name(), scheduler::nanoTime), network, scheduler.clock()),
+                RemoteSide.outbound(),
+                new SendingContext(
+                        new ConcurrentHashMap<>(),
+                        (message, latency) -> {},
+                        new DeadLetters(false, 0, any -> new CompletableFuture<>()),
+                        null,
+                        links,
+                        new LongAdder(),
+                        SendGate.OPEN,
+                        stats -> {},
+                        scheduler.clock(),
+                        stored -> {}));
+        pool.start();
+        runUntil("it is connected", Duration.ofMinutes(1), pool::isConnected);
+        return new Outbound(pool, partitions);
+    }
+
+    void run(Duration duration) {
+        scheduler.runUntil(() -> false, duration);
+    }
+
+    void runUntil(String description, Duration limit, BooleanSupplier condition) {
+        assertThat(scheduler.runUntil(condition, limit))
+                .withFailMessage(() -> "not within " + limit + ": " + description + "\n" + trace)
+                .isTrue();
+    }
+
+    @Override
+    public void close() {
+        network.close();
+        logs.close();
+    }
+}
