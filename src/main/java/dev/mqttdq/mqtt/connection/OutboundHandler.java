@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes packets in batches, matches responses to requests, and tracks how much of the stream the broker has received. QoS 0 has no
  * acknowledgement, but a response to any later packet proves that the broker has read the message. If there is no such packet, a ping
- * provides one.
+ * provides one, as the {@link ConfirmationSchedule} decides.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class OutboundHandler extends ChannelInboundHandlerAdapter {
@@ -41,7 +41,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     /** Bounds the unconfirmed QoS 0 messages that a fast connection holds in memory. */
     private static final int MAX_BYTES_WITHOUT_REQUEST = 32 << 10;
-    /** Bounds the cost of confirming a trickle of QoS 0 messages. */
+    /** Bounds the cost of confirming a stream of QoS 0 messages. */
     private static final long CONFIRMATION_INTERVAL = TimeUnit.SECONDS.toNanos(1);
 
     private static final int MAX_PENDING_PINGS = 1_024;
@@ -64,6 +64,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private final Deque<Qos0Write> unconfirmed = new ArrayDeque<>();
 
+    private final ConfirmationSchedule schedule = new ConfirmationSchedule();
     private int untrackedPings;
     private int samplesWithoutPingResponse;
     private boolean ignoresPings;
@@ -160,6 +161,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         });
         if (exchange.confirmsQos0) {
             unconfirmed.add(new Qos0Write(written, result));
+            schedule.written(now());
         }
         if (written - lastRequestEnd >= MAX_BYTES_WITHOUT_REQUEST && canRequestConfirmation()) {
             requestConfirmation();
@@ -199,7 +201,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void confirmQos0AtIntervals() {
-        if (!confirmationPaused && needsConfirmation()) {
+        if (isConfirmationDeferred()) {
+            transferring = true;
+        }
+        if (!confirmationPaused && needsConfirmation() && schedule.isDue(now())) {
             confirmationPaused = true;
             requestConfirmation();
             channel.eventLoop()
@@ -211,6 +216,20 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
                             CONFIRMATION_INTERVAL,
                             TimeUnit.NANOSECONDS);
         }
+    }
+
+    /** Whether messages are unconfirmed only because the broker has not been asked yet. */
+    private boolean isConfirmationDeferred() {
+        return needsConfirmation() && lastRequestEnd <= confirmed && requests.isEmpty() && !schedule.isDue(now());
+    }
+
+    private void requested() {
+        lastRequestEnd = written;
+        schedule.requested(now());
+    }
+
+    private long now() {
+        return channel.eventLoop().ticker().nanoTime();
     }
 
     private void confirm(long position) {
@@ -244,13 +263,13 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         requests.put(exchange.packetId, request);
         send(packet.apply(exchange.packetId));
         request.end = written;
-        lastRequestEnd = written;
+        requested();
     }
 
     void ping() {
         send(MqttMessage.PINGREQ);
         if (canTrackPing()) {
-            lastRequestEnd = written;
+            requested();
             pings.add(written);
         } else {
             untrackedPings++;
@@ -356,16 +375,16 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
             }
         }
         long accepted = Math.min(nextResponse, written - pendingBytes());
-        inTransit = progress.sample(
-                confirmed, accepted, channel.eventLoop().ticker().nanoTime());
+        inTransit = progress.sample(confirmed, accepted, now());
         // A response to a later packet proves that the broker has the earlier one.
-        transferring = !overtaken && (inTransit || confirmed > confirmedAtLastSample);
+        transferring = !overtaken && (inTransit || confirmed > confirmedAtLastSample || isConfirmationDeferred());
         boolean awaitsOnlyPing = !unconfirmed.isEmpty() && requests.isEmpty() && !transferring;
         samplesWithoutPingResponse = awaitsOnlyPing ? samplesWithoutPingResponse + 1 : 0;
         if (samplesWithoutPingResponse == PING_PATIENCE_SAMPLES) {
             unsubscribeFromNothing();
         }
         confirmedAtLastSample = confirmed;
+        confirmQos0AtIntervals();
     }
 
     /** Partial writes are visible only in the outbound buffer; Netty's IdleStateHandler reads it too. */
