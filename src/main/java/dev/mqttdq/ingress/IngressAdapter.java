@@ -66,7 +66,7 @@ public final class IngressAdapter extends MessageProducerSupport {
         loop = runtime.loop();
         slowStorage = new RepeatedWarning(loop::nanoTime);
         context = SessionContext.of(subscription, store, runtime, budget, monitor);
-        filter = new MessageFilter(subscription, store, enqueued, monitor, loop::nanoTime);
+        filter = new MessageFilter(subscription, store, enqueued, monitor, runtime);
         window = new CommitWindow(
                 loop,
                 subscription.source().receiveMaximum(),

@@ -7,6 +7,7 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
@@ -29,6 +30,7 @@ final class MessageFilter {
     private final SourceMonitor monitor;
     private final LongSupplier nanoTime;
     private final OverlapDeduplicator overlaps;
+    private final Echoes echoes;
 
     /** Filters of an earlier configuration, for which the session may still deliver messages. */
     private final TopicFilters earlierFilters;
@@ -42,12 +44,13 @@ final class MessageFilter {
             SessionStore sessions,
             EnqueueCounter enqueued,
             SourceMonitor monitor,
-            LongSupplier nanoTime) {
+            ClientRuntime runtime) {
         this.subscription = subscription;
         this.sessions = sessions;
         this.enqueued = enqueued;
         this.monitor = monitor;
-        this.nanoTime = nanoTime;
+        nanoTime = runtime.loop()::nanoTime;
+        echoes = new Echoes(runtime, monitor);
         overlaps = new OverlapDeduplicator(subscription);
         earlierFilters = LocalSubscription.withoutShareGroup(sessions.earlierFilters(subscription));
         lastLoopNanos = nanoTime.getAsLong() - LOOP_VISIBLE_NANOS;
@@ -79,8 +82,9 @@ final class MessageFilter {
             discard(topic, publish.skipped());
             return false;
         }
-        if (wanted.isEcho(publish.properties(), publish.payload(), includeOwn)) {
-            monitor.countEcho();
+        if (wanted.site() != null
+                && wanted.isEcho(publish.properties(), publish.payload(), includeOwn)
+                && echoes.skips(wanted.site(), topic, publish.properties())) {
             return false;
         }
         if (!matches(topic)) {

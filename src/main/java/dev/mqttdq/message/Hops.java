@@ -1,17 +1,16 @@
 package dev.mqttdq.message;
 
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Loop prevention through user properties: {@value #PROPERTY} counts the forwards by bridges that count hops, and one {@value #SITE} names
  * each site that the message passed. With these, bridges in opposite directions recognize messages that they have already forwarded.
  * Requires MQTT 5 end to end.
  *
- * <p>Clients such as Node-RED copy a request's user properties into the reply. {@value #DIGEST} therefore ties the sites to one payload.
- * It does not cover the topic, because a broker may rewrite that, and an unrecognized echo would loop for ever.
+ * <p>Clients such as Node-RED copy a request's user properties into the reply. Each site is therefore followed by a {@value #DIGEST},
+ * which ties it to one message. MQTT keeps the order of user properties.
  */
 public final class Hops {
 
@@ -21,7 +20,7 @@ public final class Hops {
     /** The user property's key; its value is the name of a site. */
     public static final String SITE = "mqtt-dq-site";
 
-    /** The user property's key; its value is the CRC-32C of the payload that the sites have forwarded, in hexadecimal. */
+    /** The user property's key; its value is the {@link SiteTag} of the site before it. */
     public static final String DIGEST = "mqtt-dq-digest";
 
     private Hops() {}
@@ -31,39 +30,52 @@ public final class Hops {
         return properties.number(PROPERTY);
     }
 
-    /** Whether this site has forwarded this very message. */
+    /** Whether this site has forwarded a message with this content. Without a tag, as from releases before 0.5.0, it counts as such. */
     public static boolean ledThrough(String site, MessageProperties properties, byte[] payload) {
-        return properties.userProperties().contains(new UserProperty(SITE, site))
-                && !areCopied(properties, digest(payload));
+        if (!properties.userProperties().contains(new UserProperty(SITE, site))) {
+            return false;
+        }
+        SiteTag tag = tagOf(site, properties);
+        return tag == null || tag.content() == SiteTag.contentOf(properties, payload);
     }
 
-    /** A copy with this site added, unless it is already present. Sites that were copied from another message are removed. */
-    public static MessageProperties through(String site, MessageProperties properties, byte[] payload) {
-        UserProperty digest = digest(payload);
-        List<UserProperty> all = new ArrayList<>(properties.userProperties());
-        if (areCopied(properties, digest)) {
-            all.removeIf(
-                    property -> property.key().equals(SITE) || property.key().equals(DIGEST));
-        }
-        for (UserProperty added : List.of(new UserProperty(SITE, site), digest)) {
-            if (!all.contains(added)) {
-                all.add(added);
+    /** Null if the message has not passed the site, or the site has added no tag. */
+    public static @Nullable SiteTag tagOf(String site, MessageProperties properties) {
+        int index = properties.userProperties().indexOf(new UserProperty(SITE, site));
+        return index < 0 ? null : tagAfter(index, properties.userProperties());
+    }
+
+    private static @Nullable SiteTag tagAfter(int index, List<UserProperty> all) {
+        return index + 1 < all.size() && all.get(index + 1).key().equals(DIGEST)
+                ? SiteTag.parse(all.get(index + 1).value())
+                : null;
+    }
+
+    /**
+     * A copy with this site and its tag at the end. Sites that were copied from another message are removed.
+     *
+     * @param topic the one that the message is published to
+     */
+    public static MessageProperties through(
+            String site, SiteTag.@Nullable Run run, String topic, MessageProperties properties, byte[] payload) {
+        SiteTag own = SiteTag.of(topic, properties, payload, run);
+        List<UserProperty> before = properties.userProperties();
+        List<UserProperty> after = new ArrayList<>();
+        int index = 0;
+        while (index < before.size()) {
+            UserProperty property = before.get(index);
+            boolean isSite = property.key().equals(SITE);
+            SiteTag tag = isSite ? tagAfter(index, before) : null;
+            int next = index + (tag == null ? 1 : 2);
+            boolean copied = tag != null && tag.content() != own.content();
+            if (!copied && !(isSite && property.value().equals(site))) {
+                after.addAll(before.subList(index, next));
             }
+            index = next;
         }
-        return properties.withUserProperties(all);
-    }
-
-    /** Releases before 0.5.0 add no digest, so without one the sites count as genuine. */
-    private static boolean areCopied(MessageProperties properties, UserProperty digest) {
-        return !properties.userProperties().contains(digest)
-                && properties.userProperties().stream()
-                        .anyMatch(property -> property.key().equals(DIGEST));
-    }
-
-    private static UserProperty digest(byte[] payload) {
-        CRC32C crc = new CRC32C();
-        crc.update(payload);
-        return new UserProperty(DIGEST, HexFormat.of().toHexDigits((int) crc.getValue()));
+        after.add(new UserProperty(SITE, site));
+        after.add(new UserProperty(DIGEST, own.encode()));
+        return properties.withUserProperties(after);
     }
 
     /** A copy with the hop count incremented; the other properties keep their order. */

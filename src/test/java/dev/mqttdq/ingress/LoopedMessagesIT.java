@@ -56,7 +56,7 @@ class LoopedMessagesIT {
     void forwardsAReplyThatCopiesThePropertiesOfItsRequest() {
         byte[] request = "request".getBytes(UTF_8);
         MqttProperties copied = new MqttProperties();
-        Hops.through("here", MessageProperties.NONE, request)
+        Hops.through("here", null, "request", MessageProperties.NONE, request)
                 .userProperties()
                 .forEach(property -> copied.add(new MqttProperties.UserProperty(property.key(), property.value())));
         try (ScriptedPeer broker = ScriptedPeer.started();

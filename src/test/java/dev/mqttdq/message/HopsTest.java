@@ -13,15 +13,54 @@ class HopsTest {
     void sitesBelongToOnePayload() {
         byte[] request = {1};
         byte[] reply = {2};
-        MessageProperties tagged =
-                Hops.through("south", Hops.through("north", MessageProperties.NONE, request), request);
+        MessageProperties tagged = through("south", through("north", MessageProperties.NONE, request), request);
         assertThat(Hops.ledThrough("north", tagged, request)).isTrue();
         assertThat(Hops.ledThrough("north", tagged, reply)).isFalse();
-        assertThat(Hops.through("south", tagged, request)).isEqualTo(tagged);
+        assertThat(through("south", tagged, request)).isEqualTo(tagged);
 
-        MessageProperties retagged = Hops.through("south", tagged, reply);
-        assertThat(retagged).isEqualTo(Hops.through("south", MessageProperties.NONE, reply));
+        MessageProperties retagged = through("south", tagged, reply);
+        assertThat(retagged).isEqualTo(through("south", MessageProperties.NONE, reply));
         assertThat(Hops.ledThrough("south", retagged, reply)).isTrue();
+    }
+
+    @Test
+    void aReplyWithoutTheResponseTopicIsAnotherMessage() {
+        byte[] payload = {1};
+        MessageProperties request =
+                through("north", new MessageProperties(null, null, null, "replies", null, List.of()), payload);
+
+        assertThat(Hops.ledThrough("north", request, payload)).isTrue();
+        assertThat(Hops.ledThrough(
+                        "north", MessageProperties.NONE.withUserProperties(request.userProperties()), payload))
+                .isFalse();
+    }
+
+    @Test
+    void eachSiteKeepsItsOwnTag() {
+        SiteTag.Run run = new SiteTag.Run(-7, 4_000_000_000L);
+        MessageProperties tagged = through(
+                "south",
+                Hops.through("north", run, "first", with(new UserProperty("a", "1")), new byte[0]),
+                new byte[0]);
+
+        assertThat(Hops.tagOf("north", tagged).run()).isEqualTo(run);
+        assertThat(Hops.tagOf("north", tagged).isForTopic("first")).isTrue();
+        assertThat(Hops.tagOf("south", tagged).run()).isNull();
+        assertThat(Hops.tagOf("south", tagged).isForTopic("first")).isFalse();
+        assertThat(tagged.userProperties()).hasSize(5).startsWith(new UserProperty("a", "1"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "not Base64", "AAAA", "AAAAAAAAAAAAAAAAAAAAAAAAAAAA"})
+    void aSiteWithoutAValidTagCountsAsPassed(String digest) {
+        MessageProperties old = with(new UserProperty(Hops.SITE, "north"), new UserProperty(Hops.DIGEST, digest));
+
+        assertThat(Hops.ledThrough("north", through("south", old, new byte[1]), new byte[1]))
+                .isTrue();
+    }
+
+    private static MessageProperties through(String site, MessageProperties properties, byte[] payload) {
+        return Hops.through(site, null, "t", properties, payload);
     }
 
     @Test

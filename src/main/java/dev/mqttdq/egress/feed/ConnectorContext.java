@@ -2,14 +2,18 @@ package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.flow.RemoteQuota;
+import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.Hops;
+import dev.mqttdq.message.SiteTag;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.MessageChannel;
 
 /**
@@ -36,8 +40,32 @@ public record ConnectorContext(
 
     /** The message as it is forwarded, before the remote's limits apply. */
     public BridgeMessage forwarded(StoredMessage stored, BridgeSettings settings) {
-        return settings.arrivalProperty()
+        BridgeMessage message = settings.arrivalProperty()
                 ? stored.message().withArrivalProperty(Instant.ofEpochMilli(arrivalMillis(stored)))
                 : stored.message();
+        String site = settings.site();
+        return site == null
+                ? message
+                : new BridgeMessage(
+                        message.topic(),
+                        message.payload(),
+                        message.qos(),
+                        message.retain(),
+                        message.arrivedAtMillis(),
+                        Hops.through(
+                                site,
+                                run(),
+                                settings.remoteTopic(message.topic()),
+                                message.properties(),
+                                message.payload()));
+    }
+
+    /** Null in a cluster and with Kafka, where several instances rightly share a site. */
+    private SiteTag.@Nullable Run run() {
+        return sending.node() == null && Lease.PERMANENT.equals(runtime.lease())
+                ? new SiteTag.Run(
+                        runtime.network().runId(),
+                        sending.systemClock().instant().getEpochSecond())
+                : null;
     }
 }

@@ -77,9 +77,6 @@ public sealed interface Outgoing {
         if (settings.maxHops() > 0) {
             properties = Hops.counted(properties);
         }
-        if (settings.site() != null) {
-            properties = Hops.through(settings.site(), properties, message.payload());
-        }
         Qos wanted = settings.remoteQos().apply(message.qos());
         Qos qos = wanted.atMost(limits.maximumQos());
         boolean retained = settings.remoteRetain().apply(message.retain());

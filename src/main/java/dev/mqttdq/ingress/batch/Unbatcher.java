@@ -6,6 +6,7 @@ import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.batch.InvalidBatchException;
 import dev.mqttdq.batch.PositionRange;
 import dev.mqttdq.batch.Receipt;
+import dev.mqttdq.ingress.Echoes;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.PartitionChannel;
@@ -94,6 +95,7 @@ public final class Unbatcher {
     private final EventLoop loop;
     private final PositionStore positions;
     private final ReceiptPublisher receipts;
+    private final Echoes echoes;
     private final QueueSpace space;
     private final RepeatedWarning gaps;
     private final long maxUnpackedBytes;
@@ -123,6 +125,7 @@ public final class Unbatcher {
         loop = runtime.loop();
         positions = new PositionStore(subscription.bridge(), formerName, catalog, target.partitions(), runtime);
         receipts = new ReceiptPublisher(subscription, runtime, target.monitor());
+        echoes = new Echoes(runtime, target.monitor());
         space = new QueueSpace(target.partitions(), loop.nanoTime());
         gaps = new RepeatedWarning(loop::nanoTime);
         // Base64 makes the largest message a third longer.
@@ -401,8 +404,9 @@ public final class Unbatcher {
             if (wanted.excludes(message.topic())) {
                 return false;
             }
-            if (wanted.isEcho(message.properties(), message.payload(), false)) {
-                target.monitor().countEcho();
+            if (wanted.site() != null
+                    && wanted.isEcho(message.properties(), message.payload(), false)
+                    && echoes.skips(wanted.site(), message.topic(), message.properties())) {
                 return false;
             }
             if (wanted.isLooping(message.properties())) {
