@@ -1,18 +1,21 @@
 package dev.mqttdq.bridge.retained;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.zip.CRC32C;
 
 /** The last payload of the most recently used topics, as checksums. Thread-safe. */
 final class RecentValues {
 
-    /** About 80 bytes each. */
-    static final int MAX_TOPICS = 10_000;
-
     private static final long ANY_VALUE = -1;
+    private static final long REMOVED = -2;
 
-    private final Map<Long, Long> values = new LinkedHashMap<>();
+    private final int topics;
+    private LongTable current = new LongTable();
+    private LongTable previous = new LongTable();
+
+    /** @param topics how many of the last topics it keeps at least; it keeps at most twice as many */
+    RecentValues(int topics) {
+        this.topics = topics;
+    }
 
     void put(String topic, byte[] payload) {
         put(hash(topic), checksum(payload));
@@ -24,29 +27,43 @@ final class RecentValues {
     }
 
     private synchronized void put(long topic, long value) {
-        Long before = values.remove(topic);
-        values.put(topic, before != null && before == ANY_VALUE ? ANY_VALUE : value);
-        if (values.size() > MAX_TOPICS) {
-            values.remove(values.keySet().iterator().next());
+        store(topic, get(topic) == ANY_VALUE ? ANY_VALUE : value);
+    }
+
+    private void store(long topic, long value) {
+        if (current.size() == topics && current.get(topic) == LongTable.MISSING) {
+            previous = current;
+            current = new LongTable();
         }
+        current.put(topic, value);
+    }
+
+    private long get(long topic) {
+        long value = current.get(topic);
+        value = value == LongTable.MISSING ? previous.get(topic) : value;
+        return value == REMOVED ? LongTable.MISSING : value;
     }
 
     synchronized void remove(String topic) {
-        values.remove(hash(topic));
+        long hash = hash(topic);
+        if (get(hash) != LongTable.MISSING) {
+            store(hash, REMOVED);
+        }
     }
 
     synchronized void clear() {
-        values.clear();
+        current = new LongTable();
+        previous = new LongTable();
     }
 
     synchronized boolean matches(String topic, byte[] payload) {
-        Long value = values.get(hash(topic));
-        return value != null && (value == ANY_VALUE || value == checksum(payload));
+        long value = get(hash(topic));
+        return value != LongTable.MISSING && (value == ANY_VALUE || value == checksum(payload));
     }
 
     /** Whether the topic is known with another payload. */
     synchronized boolean differs(String topic, byte[] payload) {
-        return values.containsKey(hash(topic)) && !matches(topic, payload);
+        return get(hash(topic)) != LongTable.MISSING && !matches(topic, payload);
     }
 
     /** FNV-1a; {@link String#hashCode} collides too often among similar topics. */
@@ -58,9 +75,10 @@ final class RecentValues {
         return hash;
     }
 
+    /** Always positive. */
     private static long checksum(byte[] payload) {
         CRC32C crc = new CRC32C();
         crc.update(payload);
-        return (long) payload.length << Integer.SIZE | crc.getValue();
+        return (payload.length + 1L) << Integer.SIZE | crc.getValue();
     }
 }

@@ -31,6 +31,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RetainedRestore implements RetainedReplay.Policy {
 
+    /** Each topic beyond these can cross the link twice. The memory grows with the topics in use, to at most 4 MB per table. */
+    private static final int TOPICS_PER_BRIDGE = 98_000;
+
+    private static final int TOPICS_PER_PARTITION = 10_000;
+
     private final IngressAdapter ingress;
     private final QueueCounters queue;
     private final LongSupplier failedConnects;
@@ -41,10 +46,10 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     private final String run;
 
     /** Retained messages that arrived since the last reconnect, and so reach the remote anyway. */
-    private final RecentValues forwarded = new RecentValues();
+    private final RecentValues forwarded = new RecentValues(TOPICS_PER_BRIDGE);
 
     /** What the opposite bridges have received from the remote since the last reconnect, by remote topic. */
-    private final RecentValues atRemote = new RecentValues();
+    private final RecentValues atRemote = new RecentValues(TOPICS_PER_BRIDGE);
 
     /** Reconnects of opposite bridges. This bridge's connection to the same broker may be dead without having noticed. */
     private final AtomicLong suspectedGaps = new AtomicLong();
@@ -200,7 +205,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
 
     /** A test for one partition, which finds the copies that have been overtaken when their turn comes. */
     public Predicate<StoredMessage> outdatedCopies() {
-        RecentValues notRetained = new RecentValues();
+        RecentValues notRetained = new RecentValues(TOPICS_PER_PARTITION);
         return stored -> {
             BridgeMessage message = stored.message();
             if (Append.isReplayed(stored.key())) {

@@ -84,6 +84,11 @@ final class ConnectionConverter {
         boolean exactId = convertClientId(counts.getOrDefault(false, 0));
         connection.options().stream().flatMap(SurprisingLines::warningsOf).forEach(remote::comment);
         UnstatedDifferences.of(connection, global, rules, exactId).forEach(remote::comment);
+        if (bidirectional && !exactId) {
+            remote.comment("""
+                    The remote sends outgoing messages on bidirectional topics back, which doubles their traffic. Setting
+                    clientid avoids that, if its limits are acceptable.""");
+        }
         if (!exactId && counts.getOrDefault(true, 0) > 1) {
             remote.put("connections", 1);
         }
@@ -100,15 +105,18 @@ final class ConnectionConverter {
                 .last("bridge_protocol_version")
                 .map(ConnectionConverter::version)
                 .orElse("v4");
-        if (id.isEmpty()
+        // On one connection, No Local keeps the remote from sending each outgoing message back. That would cost QoS 2.
+        boolean avoidsEchoes = bidirectional && rules.stream().noneMatch(rule -> rule.outgoing() && rule.qos() == 2);
+        if ((id.isEmpty() && !avoidsEchoes)
                 || incomingBridgesOverlap()
                 || version.equals("v3")
                 || use("address").orElseThrow().words().size() > 1) {
             return false;
         }
-        copyText("remote_clientid", "clientid");
-        remote.comment(
-                id.get().describe("WARNING: stop mosquitto's bridge first, or the two will disconnect each other"));
+        used.add("remote_clientid");
+        remote.put("clientid", clientId);
+        String warning = "WARNING: stop mosquitto's bridge first, or the two will disconnect each other";
+        remote.comment(id.map(option -> option.describe(warning)).orElse(warning));
         convertKeepalive(remote);
         if (incomingBridges == 0) {
             remote.put("proto_ver", version);
@@ -243,7 +251,7 @@ final class ConnectionConverter {
         }
         bridge.put("remote_topic", mapping.template());
         convertQos(bridge, group);
-        if (bidirectional) {
+        if (bidirectional && group.stream().anyMatch(rule -> rules.stream().anyMatch(rule::meets))) {
             // Sites may share a host name or, with separate accounts, a client ID.
             bridge.put("site", SitePlaceholders.SITE_ID + "." + name);
         }

@@ -55,6 +55,11 @@ record TopicRule(Directive directive, boolean outgoing, String pattern, int qos,
         return outgoing != other.outgoing && feeds(other) && other.feeds(this);
     }
 
+    /** Whether one of the rules forwards the other's output. */
+    boolean meets(TopicRule other) {
+        return outgoing != other.outgoing && (feeds(other) || other.feeds(this));
+    }
+
     private boolean feeds(TopicRule other) {
         return new FilterLevels(to + pattern).overlaps(new FilterLevels(other.filter()));
     }

@@ -6,10 +6,11 @@ import org.junit.jupiter.api.Test;
 
 class RecentValuesTest {
 
+    private static final int TOPICS = 1_000;
     private static final byte[] ON = {1};
     private static final byte[] OFF = {0};
 
-    private final RecentValues values = new RecentValues();
+    private final RecentValues values = new RecentValues(TOPICS);
 
     @Test
     void comparesWithTheLastValueOfATopic() {
@@ -27,13 +28,28 @@ class RecentValuesTest {
 
     @Test
     void evictsTheLeastRecentlyWrittenTopic() {
-        for (int i = 0; i < RecentValues.MAX_TOPICS; i++) {
+        for (int i = 0; i < 2 * TOPICS; i++) {
             values.put("t" + i, ON);
         }
         values.put("t0", ON);
-        values.put("one more", ON);
 
         assertThat(values.matches("t0", ON)).isTrue();
         assertThat(values.matches("t1", ON)).isFalse();
+        for (int i = TOPICS; i < 2 * TOPICS; i++) {
+            assertThat(values.matches("t" + i, ON)).isTrue();
+        }
+    }
+
+    @Test
+    void aRemovedTopicIsUnknownHoweverOldItsValueIs() {
+        values.put("empty", new byte[0]);
+        for (int i = 0; i < TOPICS; i++) {
+            values.put("t" + i, ON);
+        }
+        assertThat(values.matches("empty", new byte[0])).isTrue();
+
+        values.remove("empty");
+        assertThat(values.matches("empty", new byte[0]) || values.differs("empty", ON))
+                .isFalse();
     }
 }

@@ -208,6 +208,30 @@ class MosquittoImportTest {
     }
 
     @Test
+    void bidirectionalTopicsUseOneConnectionUnlessThatWouldLowerTheQos() throws IOException {
+        assertThat(convert(BRIDGE + "topic a/# both 1")).contains("clientid = \"${node}.hq\"");
+        assertThat(convert(BRIDGE + "topic a/# both 2"))
+                .doesNotContain("clientid =")
+                .contains("doubles their traffic");
+    }
+
+    @Test
+    void onlyBridgesWhoseMessagesCanComeBackGetASite() throws IOException {
+        String result = convert(BRIDGE + "topic a/# both 1;topic cmd/# in 1 \"\" s7/;topic reply/# out 1 \"\" s7/");
+
+        assertThat(ConfigurationSources.hocon("")
+                        .property("mqtt-dq.data-dir", directory.toString())
+                        .serviceLoader()
+                        .load(ConfigFileFormats.parse("out.conf", result))
+                        .bridges()
+                        .values())
+                .hasSize(4)
+                .filteredOn(bridge -> bridge.site() != null)
+                .extracting(BridgeSettings::name)
+                .containsExactlyInAnyOrder("hq-out", "hq-in");
+    }
+
+    @Test
     void oneResultGivesEachSiteItsOwnClientIdsAndSite() throws IOException {
         Map<String, Object> file = ConfigFileFormats.parse("out.conf", convert(BRIDGE + "topic a/# both 1"));
 
@@ -222,6 +246,7 @@ class MosquittoImportTest {
             BridgeSettings out = bridges.get("hq-out");
             assertThat(out.site()).isEqualTo(bridges.get("hq-in").site());
             assertThat(out.clientidPrefix()).isEqualTo(node + ".hq-out-");
+            assertThat(out.remote().link().clientid()).isEqualTo(node + ".hq");
             identities.addAll(List.of(out.site(), out.remote().clientidPrefix()));
         }
 
