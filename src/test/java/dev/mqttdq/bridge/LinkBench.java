@@ -21,7 +21,8 @@ import org.springframework.util.FileSystemUtils;
 /**
  * Measures link utilization, alarm latency and bytes per message while a backlog drains over an emulated link, for this service and
  * for mosquitto's bridge, each with default and tuned settings. Arguments are links as {@code KBIT:RTT_MS},
- * {@code metered} for only the {@link MeteredLinkBench}, or {@code batches CAPTURE [KBIT...]} for the {@link BatchedLinkBench}.
+ * {@code metered} for only the {@link MeteredLinkBench}, {@code readings [MILLIS...]} or {@code retained [LINES...]} for the
+ * {@link MeteredTrafficBench}, or {@code batches CAPTURE [KBIT...]} for the {@link BatchedLinkBench}.
  */
 final class LinkBench {
 
@@ -48,8 +49,21 @@ final class LinkBench {
             MeteredLinkBench.print();
             return;
         }
+        List<String> rest = Stream.of(args).skip(1).toList();
+        if (args.length > 0 && args[0].equals("readings")) {
+            List<Integer> intervals = rest.stream().map(Integer::valueOf).toList();
+            MeteredTrafficBench.printReadings(intervals.isEmpty() ? List.of(200, 1_000, 5_000, 20_000) : intervals);
+            return;
+        }
+        if (args.length > 0 && args[0].equals("retained")) {
+            MeteredTrafficBench.printRetained(
+                    rest.isEmpty()
+                            ? List.of("topic state/# out 1", "topic state/# in 1", "topic state/# both 1")
+                            : rest);
+            return;
+        }
         if (args.length >= 2 && args[0].equals("batches")) {
-            List<Integer> rates = Stream.of(args).skip(2).map(Integer::valueOf).toList();
+            List<Integer> rates = rest.stream().skip(1).map(Integer::valueOf).toList();
             BatchedLinkBench.print(Path.of(args[1]), rates.isEmpty() ? List.of(64, 10_000) : rates);
             return;
         }
