@@ -1,6 +1,5 @@
 package dev.mqttdq.egress;
 
-import java.util.function.Consumer;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.batch.BatchSender;
 import dev.mqttdq.egress.feed.ConnectorContext;
@@ -34,6 +33,7 @@ import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -310,7 +310,8 @@ final class Connector implements ConnectionListener<PublishingConnection> {
                 && inflight.stream().anyMatch(delivery -> delivery.publish().qos() == Qos.EXACTLY_ONCE);
         if (!resumable || !resumption.suspend()) {
             Consumer<Duration> reconnectAfter = delay -> loop.execute(() -> session.reconnectAfter(delay));
-            sender.requeue(new PublishFailure(isolation.attribute(reason, inflight, proven, reconnectAfter, now()), reason));
+            sender.requeue(
+                    new PublishFailure(isolation.attribute(reason, inflight, proven, reconnectAfter, now()), reason));
         }
     }
 

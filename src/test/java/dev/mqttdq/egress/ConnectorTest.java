@@ -1,6 +1,5 @@
 package dev.mqttdq.egress;
 
-import java.util.Objects;
 import static dev.mqttdq.simulation.SimulatedRemote.LATENCY;
 import static dev.mqttdq.simulation.SimulatedRemote.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,6 +25,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;

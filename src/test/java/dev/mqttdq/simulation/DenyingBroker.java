@@ -73,8 +73,8 @@ final class DenyingBroker implements Link.Server {
         }
 
         private void publish(MqttPublishMessage publish) {
-            String message =
-                    publish.variableHeader().topicName() + " " + publish.payload().toString(UTF_8);
+            String message = publish.variableHeader().topicName() + " "
+                    + publish.payload().toString(UTF_8);
             publish.release();
             trace.add("connection " + number + " receives " + message);
             if (message.startsWith(DENIED)) {

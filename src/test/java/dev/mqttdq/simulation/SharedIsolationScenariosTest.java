@@ -34,7 +34,10 @@ class SharedIsolationScenariosTest {
                 site.run(Duration.ofMillis(intervalMillis));
             }
 
-            site.runUntil("all allowed messages arrive", Duration.ofSeconds(roundTripMillis > 20 ? 45 : 20), () -> site.broker.accepted.size() == 480);
+            site.runUntil(
+                    "all allowed messages arrive",
+                    Duration.ofSeconds(roundTripMillis > 20 ? 45 : 20),
+                    () -> site.broker.accepted.size() == 480);
 
             // A message is dead-lettered only after another one was accepted.
             for (int i = 480; i < 780 && bridge.dropped().size() < 8; i++) {
@@ -50,7 +53,8 @@ class SharedIsolationScenariosTest {
     @CsvSource({"1, 0", "1, 1", "2, 0", "2, 1", "2, 2"})
     void twoBridgesRecoverFromOnePoisonMessageAndLinkCuts(int connections, int seed) {
         try (PublishingSite site = new PublishingSite(seed, SLOW)) {
-            List<Outbound> bridges = List.of(site.start(bridge("a", connections)), site.start(bridge("b", connections)));
+            List<Outbound> bridges =
+                    List.of(site.start(bridge("a", connections)), site.start(bridge("b", connections)));
             for (int i = 0; i < 2_400; i++) {
                 append(bridges.get(i % 2), i);
                 if (i == 200) {
@@ -62,7 +66,8 @@ class SharedIsolationScenariosTest {
                 site.run(Duration.ofMillis(25));
             }
 
-            site.runUntil("all allowed messages arrive", Duration.ofSeconds(20), () -> site.broker.accepted.size() == 2_400);
+            site.runUntil(
+                    "all allowed messages arrive", Duration.ofSeconds(20), () -> site.broker.accepted.size() == 2_400);
             assertThat(site.broker.connections).isLessThan(60);
             assertThat(bridges.get(0).dropped()).isSubsetOf(DENIED + seed);
             assertThat(bridges.get(1).dropped()).isEmpty();
@@ -74,7 +79,8 @@ class SharedIsolationScenariosTest {
     @CsvSource({"1, 0", "1, 1", "2, 2", "2, 3"})
     void aFlappingLinkCausesNoDeadLetter(int connections, int seed) {
         try (PublishingSite site = new PublishingSite(seed, SLOW)) {
-            List<Outbound> bridges = List.of(site.start(bridge("a", connections)), site.start(bridge("b", connections)));
+            List<Outbound> bridges =
+                    List.of(site.start(bridge("a", connections)), site.start(bridge("b", connections)));
             for (int i = 0; i < 600; i++) {
                 append(bridges.get(i % 2), i);
                 if (site.random.nextInt(8) == 0) {
@@ -84,7 +90,8 @@ class SharedIsolationScenariosTest {
             }
 
             site.runUntil("all messages arrive", MINUTE.multipliedBy(3), () -> site.broker.accepted.size() == 600);
-            assertThat(bridges).allSatisfy(bridge -> assertThat(bridge.dropped()).isEmpty());
+            assertThat(bridges)
+                    .allSatisfy(bridge -> assertThat(bridge.dropped()).isEmpty());
         }
     }
 
@@ -98,9 +105,12 @@ class SharedIsolationScenariosTest {
             site.run(SLOW.dividedBy(3));
             site.link.cut();
 
-            site.runUntil("it is reported", MINUTE, () -> bridge.connectors().snapshots().stream()
-                    .allMatch(connector -> connector.cause() == Cause.POISON_SUSPECTED
-                            && connector.problem().contains("one at a time")));
+            site.runUntil(
+                    "it is reported",
+                    MINUTE,
+                    () -> bridge.connectors().snapshots().stream()
+                            .allMatch(connector -> connector.cause() == Cause.POISON_SUSPECTED
+                                    && connector.problem().contains("one at a time")));
             site.runUntil("all is settled", MINUTE, () -> bridge.queued() == 0);
             assertThat(bridge.connectors().snapshots()).allMatch(connector -> connector.problem() == null);
         }

@@ -205,7 +205,8 @@ public final class PoisonDetector {
                 ? State.IDLE
                 : current == null ? State.CONTROL : next(current, exhausted, lastAccepted, now);
         next = inTurn(next, now);
-        // A pass that has used up its time while another search has the turn begins again, so that other topics keep flowing.
+        // A pass that has used up its time while another search has the turn begins again, so that other topics keep
+        // flowing.
         if (next == state && current != null && !(state == State.YIELD && hasYielded(now))) {
             return false;
         }
