@@ -34,6 +34,17 @@ class Qos0ScenariosTest {
         assertThat(site.broker.connections).isOne();
     }
 
+    @ParameterizedTest
+    @CsvSource({"200, 1000", "200, 700", "150, 5000", "5000, 1000"})
+    void aTrickleThatChangesItsIntervalStillSharesItsPings(int beforeMillis, int afterMillis) {
+        trickle(20, Duration.ofMillis(beforeMillis), 1);
+        int pings = site.broker.pings;
+
+        trickle(40, Duration.ofMillis(afterMillis), 1);
+
+        assertThat(site.broker.pings - pings).isLessThanOrEqualTo(13);
+    }
+
     @Test
     void aSingleMessageAndABurstAreConfirmedAtOnce() {
         publish();

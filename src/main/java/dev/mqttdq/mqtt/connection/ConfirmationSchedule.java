@@ -49,7 +49,7 @@ final class ConfirmationSchedule {
 
     /** A packet was written whose response will confirm all messages so far. */
     void requested(long now) {
-        stopped |= waiting > 0 && isOverdue(now);
+        stopped |= waiting > 0 && !restarted && isOverdue(now);
         restarted = false;
         waiting = 0;
     }
