@@ -284,6 +284,10 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         } else {
             connection = null;
             interruptInflight(reason, proven);
+            if (isolation.isCausedByOtherUser(reason)) {
+                // That user paces its retries, and they must not lengthen the back-off of the others.
+                session.proved();
+            }
             logDiagnosis();
         }
         if (state.endsWithConnection()) {

@@ -96,6 +96,26 @@ class SharedIsolationScenariosTest {
     }
 
     @Test
+    void theTestsOfAnotherBridgeDoNotLengthenTheReconnectDelay() {
+        try (PublishingSite site = new PublishingSite(1, Duration.ofMillis(20))) {
+            Outbound failing = site.start(bridge("a", 1));
+            Outbound bystander = site.start(bridge("b", 1));
+            failing.append(DENIED + 1, 0, Qos.AT_LEAST_ONCE);
+            site.runUntil(
+                    "it fails repeatedly",
+                    MINUTE,
+                    () -> site.broker.connections > 12 && bystander.connectors().isConnected());
+
+            failing.connectors().pause(true);
+            site.run(Duration.ofSeconds(2));
+            site.link.cut();
+            append(bystander, 0);
+
+            site.runUntil("it arrives", Duration.ofSeconds(5), () -> site.broker.accepted.size() == 1);
+        }
+    }
+
+    @Test
     void theStatusShowsThatMessagesAreSentOneAtATime() {
         try (PublishingSite site = new PublishingSite(1, SLOW)) {
             Outbound bridge = site.start(bridge("a", 1));

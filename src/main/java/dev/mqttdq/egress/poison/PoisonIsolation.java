@@ -143,7 +143,7 @@ public final class PoisonIsolation {
                     detector.failedAlone(alone.message(), alone.publish(), reason.isHangUp(), alone.sentAtNanos(), now);
             reconnectAfter.accept(detector.reconnectDelay());
             return kind;
-        } else if (onConnection == 1) {
+        } else if (isCausedByOtherUser(reason)) {
             // The messages of this connector were not written yet.
             detector.closedOnOtherUser(now);
         } else {
@@ -157,6 +157,11 @@ public final class PoisonIsolation {
             turns.whenReopened(() -> reconnectAfter.accept(Duration.ZERO));
         }
         return PublishFailure.Kind.INTERRUPTED;
+    }
+
+    /** Whether a message of another user of the connection was the only one in flight at this disconnect. */
+    public boolean isCausedByOtherUser(RemoteException reason) {
+        return turns != null && reason.isOfOthers() && turns.inflightAtClose() == 1;
     }
 
     /** @param accepted false if the remote responded with an error */
