@@ -33,6 +33,7 @@ import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -250,7 +251,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         }
         this.connection = connection;
         sender.connected(connack, health.connected(session.server().toString(), now()));
-        isolation.connected(now());
+        isolation.connected(connection, now());
         demand.connected();
         if (state == ConnectorState.CONNECTING) {
             enter(resuming ? ConnectorState.RESUMING : ConnectorState.GATED);
@@ -283,6 +284,10 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         } else {
             connection = null;
             interruptInflight(reason, proven);
+            if (isolation.isCausedByOtherUser(reason)) {
+                // That user paces its retries, and they must not lengthen the back-off of the others.
+                session.proved();
+            }
             logDiagnosis();
         }
         if (state.endsWithConnection()) {
@@ -308,8 +313,9 @@ final class Connector implements ConnectionListener<PublishingConnection> {
                 && !isolation.isActive()
                 && inflight.stream().anyMatch(delivery -> delivery.publish().qos() == Qos.EXACTLY_ONCE);
         if (!resumable || !resumption.suspend()) {
-            sender.requeue(new PublishFailure(
-                    isolation.attribute(reason, inflight, proven, session::reconnectAfter, now()), reason));
+            Consumer<Duration> reconnectAfter = delay -> loop.execute(() -> session.reconnectAfter(delay));
+            sender.requeue(
+                    new PublishFailure(isolation.attribute(reason, inflight, proven, reconnectAfter, now()), reason));
         }
     }
 
