@@ -28,8 +28,6 @@ import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Writes packets in batches, matches responses to requests, and tracks how much of the stream the broker has received. QoS 0 has no
@@ -38,8 +36,6 @@ import org.slf4j.LoggerFactory;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class OutboundHandler extends ChannelInboundHandlerAdapter {
-
-    private static final Logger log = LoggerFactory.getLogger(OutboundHandler.class);
 
     private static final int PACKET_IDS = 65_535;
 
@@ -193,11 +189,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private void unsubscribeFromNothing() {
         long start = written;
         request(id -> Packets.unsubscribe(id, List.of(UNUSED_FILTER)), code -> {
-            if (!ignoresPings && !pings.isEmpty() && pings.element() <= start) {
-                ignoresPings = true;
-                log.warn(
-                        "A broker does not respond to PINGREQ; confirming QoS 0 messages with UNSUBSCRIBE on this connection");
-            }
+            ignoresPings |= pings.removeIf(end -> end <= start);
             confirmQos0AtIntervals();
         });
     }
@@ -263,6 +255,14 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         } else {
             untrackedPings++;
         }
+        if (ignoresPings) {
+            unsubscribeFromNothing();
+        }
+    }
+
+    /** True from a response that has overtaken a ping until the next ping response. */
+    boolean ignoresPings() {
+        return ignoresPings;
     }
 
     /** Responses are matched by order, so no ping may be tracked behind an untracked one. */
@@ -271,6 +271,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void pingResponse() {
+        ignoresPings = false;
         if (!pings.isEmpty()) {
             confirm(pings.remove());
         } else if (untrackedPings > 0) {
