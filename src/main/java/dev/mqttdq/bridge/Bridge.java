@@ -391,15 +391,16 @@ final class Bridge implements Running {
             counters.warnings().taskFailed(error);
         }
         return counters.snapshot(
-                now,
-                paused,
-                buffers,
-                sending,
-                deadLetters(),
-                local(session),
-                session.problem(),
-                stalled,
-                connectors.flow());
+                        now,
+                        paused,
+                        buffers,
+                        sending,
+                        deadLetters(),
+                        local(session),
+                        session.problem(),
+                        stalled,
+                        connectors.flow())
+                .withLinks(connectors.version(), context.network().warnings(now.source()), connectors.warnings());
     }
 
     private BufferSnapshot buffer(int index, PartitionSnapshot partition, long limitBytes) {

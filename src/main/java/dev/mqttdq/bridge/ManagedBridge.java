@@ -5,6 +5,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.Trend;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.LocalSubscription.Instance;
@@ -62,6 +63,16 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
         counters = new BridgeCounters(name, context.meters(), context.nanoTime());
         directory = ownDirectory();
         state = new UnitState(context.engine().catalog(), directory, counters.queue());
+        // Status messages connect before any bridge runs.
+        restoreConnectionLimits();
+    }
+
+    private void restoreConnectionLimits() {
+        for (BrokerSettings broker : List.of(settings().source(), settings().remote())) {
+            context.sessions()
+                    .exclusiveClientId(broker)
+                    .ifPresent(clientId -> context.network().restoreConnectionLimit(broker, clientId));
+        }
     }
 
     BridgeSettings settings() {
@@ -265,6 +276,8 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
     protected Bridge run(BridgePartitions open) {
         counters.found(open.queued());
         open.requireAllOpen();
+        // With a shared catalog, another instance may have found one since.
+        restoreConnectionLimits();
         String node = configuration.cluster().enabled() ? configuration.nodeName() : null;
         Bridge bridge = new Bridge(settings(), subscription(), node, open, counters, context, lease());
         bridge.pause(state.isPaused());

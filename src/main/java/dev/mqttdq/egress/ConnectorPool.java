@@ -2,6 +2,7 @@ package dev.mqttdq.egress;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
+import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.feed.ConnectorContext;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.SendingContext;
@@ -12,6 +13,7 @@ import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.ConnectionLog;
+import dev.mqttdq.mqtt.client.LinkWarning;
 import dev.mqttdq.mqtt.client.RenewedFiles;
 import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
@@ -22,6 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +40,7 @@ public final class ConnectorPool {
 
     private final BridgeSettings settings;
     private final ClientRuntime runtime;
+    private final ConnectionLog connections;
     private final List<Connector> connectors;
 
     /**
@@ -52,11 +56,12 @@ public final class ConnectorPool {
         this.settings = settings;
         this.runtime = runtime;
         LongSupplier nanoTime = runtime.loop()::nanoTime;
+        connections = new ConnectionLog(settings.name(), nanoTime);
         ConnectorContext context = new ConnectorContext(
                 runtime,
                 outbound,
                 sending,
-                new ConnectionLog(settings.name(), nanoTime),
+                connections,
                 new RepeatedWarning(nanoTime),
                 new RepeatedWarning(nanoTime),
                 new AtomicLong(nanoTime.getAsLong()),
@@ -156,6 +161,19 @@ public final class ConnectorPool {
 
     public boolean isConnected() {
         return connectors.stream().anyMatch(connector -> connector.snapshot().connected());
+    }
+
+    /** The lowest MQTT version in use; null while disconnected. */
+    public @Nullable ProtocolVersion version() {
+        return connections.version();
+    }
+
+    /** The active conclusions about the remote, most severe first. */
+    public List<LinkWarning> warnings() {
+        return Stream.concat(
+                        Stream.ofNullable(connections.downgrade()),
+                        runtime.network().warnings(settings.remote()).stream())
+                .toList();
     }
 
     /** By index. */

@@ -11,15 +11,18 @@ import org.jspecify.annotations.Nullable;
  * @param minBytesPerSecond the slowest rate at which buffered outgoing data is assumed to drain
  * @param rotation selects the server and its first address; advances with each failed attempt
  * @param marker identifies a persistent session that is to be resumed later; null for none
+ * @param observer is set by the {@code Network}
  */
 public record ConnectionOptions(
         Set<Feature> features,
         int minBytesPerSecond,
         int rotation,
-        @Nullable SessionMarker marker) {
+        @Nullable SessionMarker marker,
+        ConnectionObserver observer) {
 
     /** The rate is one connection's share of a 64 kbit/s link with the default pool of four. */
-    public static final ConnectionOptions DEFAULT = new ConnectionOptions(Set.of(), 2_000, 0, null);
+    public static final ConnectionOptions DEFAULT =
+            new ConnectionOptions(Set.of(), 2_000, 0, null, ConnectionObserver.NONE);
 
     /** All are off by default. */
     public enum Feature {
@@ -44,18 +47,22 @@ public record ConnectionOptions(
         Set<Feature> changed = Stream.of(Feature.values())
                 .filter(each -> each == feature ? enabled : has(each))
                 .collect(Collectors.toUnmodifiableSet());
-        return new ConnectionOptions(changed, minBytesPerSecond, rotation, marker);
+        return new ConnectionOptions(changed, minBytesPerSecond, rotation, marker, observer);
     }
 
     public ConnectionOptions withMinBytesPerSecond(int rate) {
-        return new ConnectionOptions(features, rate, rotation, marker);
+        return new ConnectionOptions(features, rate, rotation, marker, observer);
     }
 
     public ConnectionOptions withMarker(@Nullable SessionMarker other) {
-        return new ConnectionOptions(features, minBytesPerSecond, rotation, other);
+        return new ConnectionOptions(features, minBytesPerSecond, rotation, other, observer);
     }
 
     public ConnectionOptions withRotation(int position) {
-        return new ConnectionOptions(features, minBytesPerSecond, position, marker);
+        return new ConnectionOptions(features, minBytesPerSecond, position, marker, observer);
+    }
+
+    public ConnectionOptions withObserver(ConnectionObserver other) {
+        return new ConnectionOptions(features, minBytesPerSecond, rotation, marker, other);
     }
 }

@@ -100,6 +100,11 @@ public record ConnectionSettings(
         return rotated;
     }
 
+    public ConnectionSettings withClientId(String other) {
+        return new ConnectionSettings(
+                broker, version, other, keepalive, sessionExpiry, receiveMaximum, maxPacketSize, will, options);
+    }
+
     public ConnectionSettings withWill(@Nullable Will other) {
         return new ConnectionSettings(
                 broker, version, clientId, keepalive, sessionExpiry, receiveMaximum, maxPacketSize, other, options);

@@ -9,9 +9,12 @@ import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.batch.BatchStats;
+import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.lifecycle.History;
+import dev.mqttdq.mqtt.client.LinkWarning;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -144,6 +147,33 @@ public record BridgeSnapshot(
             return one == null ? other : one;
         }
         return both.apply(one, other);
+    }
+
+    /**
+     * Adds what the connections of a running bridge have shown.
+     *
+     * @param version in use at the remote; null while disconnected
+     */
+    public BridgeSnapshot withLinks(
+            @Nullable ProtocolVersion version, List<LinkWarning> ofSource, List<LinkWarning> ofRemote) {
+        List<SourceWarning> warnings = Stream.concat(
+                        ofSource.stream().map(warning -> shown(warning, warning.losesIncoming())),
+                        ofRemote.stream()
+                                .filter(warning -> !ofSource.contains(warning))
+                                .map(warning -> shown(warning, false)))
+                .toList();
+        return Records.copy(
+                BridgeSnapshot.class,
+                this,
+                Map.of(
+                        "link",
+                        link.using(version),
+                        "sourceReport",
+                        sourceReport.plus(new SourceReport(warnings, 0, 0, 0))));
+    }
+
+    private static SourceWarning shown(LinkWarning warning, boolean degraded) {
+        return new SourceWarning(warning.kind(), warning.message(), warning.advice(), degraded);
     }
 
     BridgeSnapshot with(Outlook next) {

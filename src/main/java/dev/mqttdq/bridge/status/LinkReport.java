@@ -1,6 +1,10 @@
 package dev.mqttdq.bridge.status;
 
+import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.flow.Bottleneck;
+import java.util.Comparator;
+import java.util.function.BinaryOperator;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
 
@@ -11,17 +15,34 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param window Messages that may be in flight, over all connections
  * @param bytesSent MQTT bytes written to the remote, without TCP, TLS and WebSocket overhead
  * @param bottleneck What limits the rate at which the backlog drains
+ * @param protoVer Lowest MQTT version in use on the connections to the remote: v3, v4 or v5; null while disconnected
  */
 @JsonNaming(SnakeCaseStrategy.class)
-public record LinkReport(long rttMs, long window, long bytesSent, Bottleneck bottleneck) {
+public record LinkReport(
+        long rttMs,
+        long window,
+        long bytesSent,
+        Bottleneck bottleneck,
+        @Nullable String protoVer) {
 
     public static final LinkReport NONE = new LinkReport(0, 0, 0, Bottleneck.NONE);
+
+    /** Without a connection. */
+    public LinkReport(long rttMs, long window, long bytesSent, Bottleneck bottleneck) {
+        this(rttMs, window, bytesSent, bottleneck, null);
+    }
+
+    LinkReport using(@Nullable ProtocolVersion version) {
+        return new LinkReport(rttMs, window, bytesSent, bottleneck, version == null ? null : version.label());
+    }
 
     LinkReport plus(LinkReport other) {
         return new LinkReport(
                 Math.max(rttMs, other.rttMs),
                 window + other.window,
                 bytesSent + other.bytesSent,
-                bottleneck.or(other.bottleneck));
+                bottleneck.or(other.bottleneck),
+                BridgeSnapshot.either(
+                        protoVer, other.protoVer, BinaryOperator.minBy(Comparator.<String>naturalOrder())));
     }
 }

@@ -329,6 +329,11 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     /** Updates the warnings. Call it once a second. */
     public void check() {
+        if (round != null && !subscription.source().isLocal()) {
+            context.store()
+                    .recordConnectionLimit(
+                            subscription, context.runtime().network().allowsOneConnection(subscription.source()));
+        }
         checks.clientIdConflict(takeovers.conflict(loop.nanoTime()));
         checks.blockedBy(round == null ? List.of() : round.connection().blockedBy());
         int limit = backlog.sample(intake.arrivals());

@@ -1,11 +1,15 @@
 package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs the start and the end of an outage, in one line each for a group of connections. A disconnect after which the first attempt
- * succeeds is a single line. Thread-safe.
+ * succeeds is a single line. It also reports the MQTT version that the group uses. Thread-safe.
  */
 public final class ConnectionLog {
 
@@ -22,10 +26,13 @@ public final class ConnectionLog {
     /** The cause of an outage may change, but is not logged again for each attempt. */
     private static final long BETWEEN_REASONS = Duration.ofMinutes(1).toNanos();
 
+    private record Negotiated(ServerAddress broker, ProtocolVersion version, boolean downgraded) {}
+
     private final String name;
     private final LongSupplier nanoTime;
     private final RepeatedWarning blips;
     private final Set<Object> down = new HashSet<>();
+    private final Map<Object, Negotiated> open = new LinkedHashMap<>();
     /** The cause of the latest disconnect; null if there was none. */
     private @Nullable String lost;
     /** The last logged cause of the outage; null if there is no outage. */
@@ -49,6 +56,7 @@ public final class ConnectionLog {
             since = now;
         }
         down.add(connection);
+        open.remove(connection);
         String why = String.valueOf(reason.getMessage());
         // A refusal needs the operator, so an outage just before it does not delay the log line.
         boolean firstRefusal = reason.reason() == Reason.REASON_CODE && !refusalLogged;
@@ -79,22 +87,47 @@ public final class ConnectionLog {
         lost = null;
     }
 
-    /** A connection that may fall back to MQTT 3.1.1 is open. Logs only a change of the version. */
-    synchronized void negotiated(ServerAddress broker, boolean downgraded) {
-        if (downgraded && !downgradeLogged) {
-            log.warn(
-                    "{}: {} did not accept MQTT 5; using MQTT 3.1.1, which reports no rejected messages and carries no"
-                            + " properties. MQTT 5 is retried periodically",
-                    name,
-                    broker);
-        } else if (!downgraded && downgradeLogged) {
+    /**
+     * A connection is open. Logs only the start and the end of a downgrade.
+     *
+     * @param downgraded whether it should have used MQTT 5
+     */
+    synchronized void negotiated(Object connection, ServerAddress broker, ProtocolVersion version, boolean downgraded) {
+        open.put(connection, new Negotiated(broker, version, downgraded));
+        LinkWarning downgrade = downgrade();
+        if (downgrade != null && !downgradeLogged) {
+            log.warn("{}: {}. {}", name, downgrade.message(), downgrade.advice());
+        } else if (downgrade == null && downgradeLogged) {
             log.info("{}: connected to {} with MQTT 5 again", name, broker);
         }
-        downgradeLogged = downgraded;
+        downgradeLogged = downgrade != null;
+    }
+
+    /** The lowest version among the open connections; null if none is open. */
+    public synchronized @Nullable ProtocolVersion version() {
+        return open.values().stream()
+                .map(Negotiated::version)
+                .min(Comparator.naturalOrder())
+                .orElse(null);
+    }
+
+    /** Null unless an open connection should have used MQTT 5 and does not. */
+    public synchronized @Nullable LinkWarning downgrade() {
+        return open.values().stream()
+                .filter(Negotiated::downgraded)
+                .findFirst()
+                .map(
+                        connection -> new LinkWarning(
+                                "protocol_downgraded",
+                                "the connection to " + connection.broker
+                                        + " uses MQTT 3.1.1 instead of MQTT 5, so rejected messages are not reported and properties are lost",
+                                "MQTT 5 is retried periodically. To rule out a downgrade, set proto_ver = v5 without proto_fallback"))
+                .orElse(null);
     }
 
     /** The connection is no longer wanted. */
     synchronized void stopped(Object connection) {
         down.remove(connection);
+        open.remove(connection);
     }
 }

@@ -17,6 +17,8 @@ import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.connection.NioPlatform;
 import dev.mqttdq.mqtt.connection.ServerVersions;
 import dev.mqttdq.mqtt.connection.TargetResolver;
+import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
 import dev.mqttdq.mqtt.shared.SharedConnection;
 import dev.mqttdq.mqtt.shared.SharedPublisher;
@@ -56,6 +58,9 @@ public final class Network implements AutoCloseable {
     private final ServerVersions versions = new ServerVersions();
     /** By server and exact client ID, or by remote and index among its connections. */
     private final Map<List<Object>, SharedConnection> shared = new ConcurrentHashMap<>();
+
+    /** By the broker's key and server. */
+    private final Map<List<String>, BrokerWatch> watches = new ConcurrentHashMap<>();
 
     private int runId;
 
@@ -150,6 +155,24 @@ public final class Network implements AutoCloseable {
             return new dev.mqttdq.loop.EventLoop(thread, "queue", queue, role, nanoTime, platform.waiter());
         }
 
+        long nanoTime() {
+            return thread.ticker().nanoTime();
+        }
+
+        void schedule(Duration delay, Runnable task) {
+            var unused = thread.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+        }
+
+        BrokerWatch watch(BrokerSettings broker) {
+            return watches.computeIfAbsent(watchKey(broker), any -> new BrokerWatch(broker, this, random()));
+        }
+
+        /** Whether a further connection with a clean start could discard the session of a bridge. */
+        boolean wouldEndSourceSession(BrokerSettings broker) {
+            LoginLimit limit = watch(broker).loginLimit();
+            return limit.appliesTo(broker) && limit.sourceSession() != null;
+        }
+
         /** Creates an unconnected, dedicated connection. */
         BrokerConnection dedicated(
                 ConnectionSettings settings,
@@ -171,25 +194,39 @@ public final class Network implements AutoCloseable {
                 ReceiveBudget budget,
                 ConnectionListener<SubscribingConnection> listener,
                 MessageListener messages) {
+            if (member == null) {
+                return dedicated(settings, budget, listener, messages);
+            }
+            BrokerSettings broker = settings.broker();
             String clientId = settings.clientId();
-            boolean exact = clientId.equals(settings.broker().link().clientid());
-            return member != null && (exact || member.members().size() > 1)
-                    ? new SharedSubscriber(
-                            byClientId(settings.broker(), clientId), settings, member, budget, listener, messages)
-                    : dedicated(settings, budget, listener, messages);
+            BrokerWatch watch = watch(broker);
+            ConnectionSettings observed = watch.observing(settings);
+            LoginLimit limit = watch.loginLimit();
+            limit.subscribing(observed);
+            if (limit.appliesTo(broker)) {
+                return new SharedSubscriber(
+                        withWill(byClientId(broker, clientId), limit), observed, member, budget, listener, messages);
+            }
+            return clientId.equals(broker.link().clientid()) || member.members().size() > 1
+                    ? new SharedSubscriber(byClientId(broker, clientId), observed, member, budget, listener, messages)
+                    : dedicated(observed, budget, listener, messages);
         }
 
-        /** Creates an unconnected connection for publishing, shared if the broker's settings ask for that. */
+        /** Creates an unconnected connection for publishing, shared if the broker's settings ask for that or the broker requires it. */
         public PublishingConnection publisher(
-                ConnectionSettings settings, ConnectionListener<PublishingConnection> listener) {
-            BrokerSettings broker = settings.broker();
+                ConnectionSettings wanted, ConnectionListener<PublishingConnection> listener) {
+            BrokerSettings broker = wanted.broker();
+            BrokerWatch watch = watch(broker);
+            ConnectionSettings settings = watch.observing(wanted);
             String exact = broker.link().clientid();
             if (exact != null) {
                 // A clean start would discard the session of a bridge that subscribes with this ID.
-                ConnectionSettings device = ConnectionSettings.ofReceiver(broker, exact, broker.sessionExpiry());
-                ConnectionOptions options = device.options()
-                        .withMinBytesPerSecond(settings.options().minBytesPerSecond());
-                return new SharedPublisher(byClientId(broker, exact), device.with(options), thread, listener);
+                ConnectionSettings device =
+                        watch.observing(ConnectionSettings.ofReceiver(broker, exact, broker.sessionExpiry()));
+                return new SharedPublisher(byClientId(broker, exact), inSession(device, settings), thread, listener);
+            }
+            if (watch.loginLimit().appliesTo(broker)) {
+                return onOnlyConnection(watch.loginLimit(), settings, listener);
             }
             if (settings.options().has(ConnectionOptions.Feature.SHARE_CLIENT_ID)) {
                 return new SharedPublisher(
@@ -204,8 +241,18 @@ public final class Network implements AutoCloseable {
             return dedicated(settings, ReceiveBudget.unlimited(), listener, MessageListener.NONE);
         }
 
+        private PublishingConnection onOnlyConnection(
+                LoginLimit limit, ConnectionSettings settings, ConnectionListener<PublishingConnection> listener) {
+            ConnectionSettings source = limit.sourceSessionFor(settings);
+            return new SharedPublisher(
+                    withWill(onlyConnection(settings.broker(), source), limit),
+                    source == null ? LoginLimit.withoutSession(settings) : inSession(source, settings),
+                    thread,
+                    new ForeignSession(listener));
+        }
+
         /**
-         * Creates an unconnected connection for a connection test. It borrows one of the remote's {@code connections} if that is open
+         * Creates an unconnected connection for a connection test. It borrows one of the remote's shared connections if that is open
          * with the same settings, but never opens or replaces one. With an exact client ID, the settings must be those in use, if any.
          */
         public PublishingConnection tester(
@@ -213,6 +260,11 @@ public final class Network implements AutoCloseable {
             BrokerSettings broker = settings.broker();
             if (broker.link().clientid() != null) {
                 return publisher(settings, listener);
+            }
+            LoginLimit limit = loginLimit(broker);
+            if (limit != null
+                    && onlyConnection(broker, limit.sourceSessionFor(settings)).isConnectedLike(settings)) {
+                return onOnlyConnection(limit, settings, listener);
             }
             for (int index = 0; index < broker.connections(); index++) {
                 SharedConnection open = shared.get(pooled(broker, index));
@@ -224,8 +276,71 @@ public final class Network implements AutoCloseable {
         }
     }
 
+    /** Keeps a publisher from resuming its exchanges in a session that is not its own. */
+    private record ForeignSession(ConnectionListener<PublishingConnection> listener)
+            implements ConnectionListener<PublishingConnection> {
+
+        @Override
+        public void connected(PublishingConnection connection, Connack connack) {
+            listener.connected(connection, connack.withoutSession());
+        }
+
+        @Override
+        public void disconnected(RemoteException reason) {
+            listener.disconnected(reason);
+        }
+    }
+
+    /** The settings with which a publisher opens the connection of a subscriber's session. */
+    private static ConnectionSettings inSession(ConnectionSettings session, ConnectionSettings publisher) {
+        return ConnectionSettings.ofReceiver(publisher.broker(), session.clientId(), session.sessionExpiry())
+                .with(session.options()
+                        .withMinBytesPerSecond(publisher.options().minBytesPerSecond()));
+    }
+
+    /** The active conclusions about a broker, most severe first. */
+    public List<LinkWarning> warnings(BrokerSettings broker) {
+        BrokerWatch watch = watches.get(watchKey(broker));
+        return watch == null ? List.of() : watch.warnings();
+    }
+
+    /** Whether all users of the broker share one connection, because their own displaced each other. */
+    public boolean allowsOneConnection(BrokerSettings broker) {
+        return loginLimit(broker) != null;
+    }
+
+    /** Applies a limit that an earlier process has found. Call it before connecting. */
+    public void restoreConnectionLimit(BrokerSettings broker, String sourceClientId) {
+        if (LoginLimit.mayApplyTo(broker) && broker.address() != null) {
+            BrokerWatch watch = nextIoThread().watch(broker);
+            watch.loginLimit()
+                    .restore(watch.observing(
+                            ConnectionSettings.ofReceiver(broker, sourceClientId, broker.sessionExpiry())));
+        }
+    }
+
+    private static List<String> watchKey(BrokerSettings broker) {
+        return List.of(broker.key(), broker.server());
+    }
+
+    /** Null unless the broker is known to allow only one connection. */
+    private @Nullable LoginLimit loginLimit(BrokerSettings broker) {
+        BrokerWatch watch = watches.get(watchKey(broker));
+        return watch != null && watch.loginLimit().appliesTo(broker) ? watch.loginLimit() : null;
+    }
+
+    /** @param source null if no bridge subscribes at the broker */
+    private SharedConnection onlyConnection(BrokerSettings broker, @Nullable ConnectionSettings source) {
+        return source == null ? shared(List.of(broker.key())) : byClientId(broker, source.clientId());
+    }
+
+    private static SharedConnection withWill(SharedConnection connection, LoginLimit limit) {
+        connection.execute(() -> connection.setWill(limit.will()));
+        return connection;
+    }
+
     /**
-     * Sets the will of the connection that all users of the broker's exact client ID share. Does nothing for other brokers.
+     * Sets the will of the connection that all users share if the broker has an exact client ID, or allows only one connection.
      *
      * @param will null to remove it
      */
@@ -234,6 +349,12 @@ public final class Network implements AutoCloseable {
         if (exact != null) {
             SharedConnection connection = byClientId(broker, exact);
             connection.execute(() -> connection.setWill(will));
+        } else if (LoginLimit.mayApplyTo(broker)) {
+            LoginLimit limit = nextIoThread().watch(broker).loginLimit();
+            limit.setWill(will);
+            if (limit.isImposed()) {
+                withWill(onlyConnection(broker, limit.sourceSession()), limit);
+            }
         }
     }
 

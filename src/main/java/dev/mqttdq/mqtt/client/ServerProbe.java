@@ -88,17 +88,21 @@ final class ServerProbe implements ConnectionListener<BrokerConnection> {
     }
 
     private static ConnectionSettings probing(ConnectionSettings inUse, ConnectionOptions options) {
+        return ConnectionSettings.ofPublisher(inUse.broker(), inUse.version(), clientId(inUse), inUse.keepalive())
+                .with(options.withMarker(null));
+    }
+
+    /** The client ID of a second connection beside this one. */
+    static String clientId(ConnectionSettings inUse) {
         // MQTT 3.1 allows 23 bytes.
-        String clientId = inUse.version() == ProtocolVersion.V3
+        return inUse.version() == ProtocolVersion.V3
                 ? "probe-" + ClientIdHash.of(inUse.clientId())
                 : inUse.clientId() + "-probe";
-        return ConnectionSettings.ofPublisher(inUse.broker(), inUse.version(), clientId, inUse.keepalive())
-                .with(options.withMarker(null));
     }
 
     void start() {
         timer = loop.schedule(intervalByAttempts.apply(attempts), () -> {
-            if (lease.problem() != null) {
+            if (lease.problem() != null || ioThread.wouldEndSourceSession(settings.broker())) {
                 start();
                 return;
             }

@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt.client;
 
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.BackOff;
@@ -37,6 +38,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The back-off is reset only after a connection has proved itself: something was acknowledged on it
  * ({@link #proved}), or it lived for a minute. So a broker that accepts and closes is not retried in a tight loop.
+ * While a remote refuses all connections, a retry also waits for its turn at the {@link ConnectThrottle}.
  *
  * <p>Belongs to one {@link EventLoop}: all methods are to be called on it, and all listeners but one run there.
  */
@@ -83,11 +85,19 @@ public final class SupervisedConnection {
     private int unprovenConnections;
     private int failedAttempts;
     private int rotation;
+    /** That of the latest attempt's broker; null if its retries are not throttled. */
+    private @Nullable ConnectThrottle throttle;
+    /** Whether the listener has learned of a failed attempt since the last connection. */
+    private boolean outageReported;
+
     private Executor plannedReconnects = Runnable::run;
     private final List<ServerProbe> probes = new ArrayList<>();
 
+    /** @param watched whether the broker's {@link BrokerWatch} sees the connections */
     private record Role<C extends MqttConnection>(
-            BiFunction<ConnectionSettings, ConnectionListener<C>, C> factory, ConnectionListener<C> listener) {}
+            BiFunction<ConnectionSettings, ConnectionListener<C>, C> factory,
+            ConnectionListener<C> listener,
+            boolean watched) {}
 
     private SupervisedConnection(
             ConnectionLog changes,
@@ -113,7 +123,7 @@ public final class SupervisedConnection {
             BackOff backOff,
             ConnectionListener<PublishingConnection> listener) {
         return new SupervisedConnection(
-                changes, loop, ioThread, settings, backOff, new Role<>(ioThread::publisher, listener));
+                changes, loop, ioThread, settings, backOff, new Role<>(ioThread::publisher, listener, true));
     }
 
     /**
@@ -132,7 +142,9 @@ public final class SupervisedConnection {
             ConnectionListener<SubscribingConnection> listener,
             MessageListener messages) {
         Role<SubscribingConnection> role = new Role<>(
-                (current, events) -> ioThread.subscriber(current, member, budget, events, messages), listener);
+                (current, events) -> ioThread.subscriber(current, member, budget, events, messages),
+                listener,
+                member != null);
         return new SupervisedConnection(changes, loop, ioThread, settings, backOff, role);
     }
 
@@ -247,6 +259,9 @@ public final class SupervisedConnection {
     private void openConnection() {
         ConnectionSettings wanted = settings.get();
         ConnectionSettings now = wanted.with(wanted.options().withRotation(rotation));
+        throttle = role.watched() && !now.broker().isLocal()
+                ? ioThread.watch(now.broker()).throttle()
+                : null;
         Attempt<?> next = new Attempt<>(now, role);
         attempt = next;
 
@@ -258,6 +273,7 @@ public final class SupervisedConnection {
             return;
         }
         state = State.CONNECTED;
+        outageReported = false;
         log.debug("{}: connected", which.settings.clientId());
         ServerAddress server = which.connection.server();
         changes.connected(this, server);
@@ -278,14 +294,17 @@ public final class SupervisedConnection {
         }
     }
 
-    /** A downgrade is an inference about the server, so it is logged and checked again. */
-    private void watchVersion(ConnectionSettings inUse, ServerAddress server, ProtocolVersion negotiated) {
-        if (!inUse.options().has(ConnectionOptions.Feature.VERSION_FALLBACK)) {
-            return;
-        }
-        boolean downgraded = negotiated != inUse.version();
-        changes.negotiated(server, downgraded);
-        if (downgraded) {
+    /** A downgrade is an inference about the server, so it is reported and checked again. */
+    private void watchVersion(ConnectionSettings wanted, ServerAddress server, ProtocolVersion negotiated) {
+        BrokerSettings broker = wanted.broker();
+        String exact = broker.link().clientid();
+        // The connection of an exact client ID follows the broker's settings, not those of a publisher.
+        ConnectionSettings inUse = exact == null || wanted.receiving()
+                ? wanted
+                : ConnectionSettings.ofReceiver(broker, exact, Duration.ZERO);
+        boolean downgraded = inUse.version() == ProtocolVersion.V5 && negotiated != ProtocolVersion.V5;
+        changes.negotiated(this, server, negotiated, downgraded);
+        if (downgraded && inUse.options().has(ConnectionOptions.Feature.VERSION_FALLBACK)) {
             int position = Math.max(0, inUse.servers().indexOf(server));
             Runnable upgrade = () -> plannedReconnects.execute(() -> reconnect("with MQTT 5"));
             startProbe(ServerProbe.ofMqtt5(loop, ioThread, inUse, position, lease, upgrade));
@@ -317,13 +336,41 @@ public final class SupervisedConnection {
                 : nextDelay(which.settings, wasConnected || reason.isFailedSessionCheck());
         log.debug("{}: {}; next attempt in {} ms", which.settings.clientId(), reason.getMessage(), delay.toMillis());
         changes.disconnected(this, which.settings.server(), reason);
-        timer = loop.schedule(delay, this::connect);
+        outageReported = !wasConnected;
+        timer = loop.schedule(delay, () -> retry(which.settings));
         role.listener().disconnected(reason);
     }
 
+    private void retry(ConnectionSettings last) {
+        ConnectionSettings next = last.with(last.options().withRotation(rotation));
+        ConnectThrottle.Wait wait =
+                throttle == null ? null : throttle.requestTurn(this, next, delays(next), ioThread.nanoTime());
+        if (wait == null) {
+            connect();
+            return;
+        }
+        timer = loop.schedule(wait.delay(), () -> retry(last));
+        RemoteException cause = wait.cause();
+        if (cause == null) {
+            return;
+        }
+        // The failed attempt of another user stands for this one's.
+        rotation += next.servers().size() > 1 ? 1 : 0;
+        if (!outageReported) {
+            outageReported = true;
+            RemoteException reason = new RemoteException(cause.reason(), String.valueOf(cause.getMessage()));
+            changes.disconnected(this, next.server(), reason);
+            role.listener().disconnected(reason);
+        }
+    }
+
+    private BackOff delays(ConnectionSettings attempted) {
+        Duration longest = attempted.broker().link().maxReconnectDelay();
+        return longest == null ? backOff : backOff.upTo(longest);
+    }
+
     private Duration nextDelay(ConnectionSettings failed, boolean wasConnected) {
-        Duration longest = failed.broker().link().maxReconnectDelay();
-        BackOff delays = longest == null ? backOff : backOff.upTo(longest);
+        BackOff delays = delays(failed);
         if (wasConnected) {
             // The broker is reachable, so the failed attempts of a past outage no longer count.
             failedAttempts = 0;
@@ -348,6 +395,9 @@ public final class SupervisedConnection {
     private void cancelTimers() {
         probes.forEach(ServerProbe::stop);
         probes.clear();
+        if (throttle != null) {
+            throttle.leave(this);
+        }
         if (timer != null) {
             timer.cancel(false);
             timer = null;

@@ -6,7 +6,9 @@ import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.ConnectionListener;
+import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MessageListener;
@@ -43,6 +45,7 @@ import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * socket - KeepAliveHandler - [proxy] - [TLS] - [WebSocket] - MqttFrameDecoder - Netty codec
- *        - ConnectHandler - [TokenRenewal] - OutboundHandler - InboundHandler
+ *        - ConnectHandler - IdleClock - [TokenRenewal] - OutboundHandler - InboundHandler
  * </pre>
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is reported.
@@ -59,12 +62,14 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     private static final int MAX_CLIENT_ID_BYTES = 65_535;
     private static final int SEND_NO_RETAINED = 2;
+    private static final Pattern RESERVED_BY_NATS = Pattern.compile("[.*>\\s]");
 
     private final ConnectionSettings settings;
     private final BrokerSettings broker;
     private final Platform platform;
     private final TargetResolver resolver;
     private final VersionNegotiation negotiation;
+    private final ConnectionObserver observer;
     private final EventLoop thread;
     private final ReceiveBudget budget;
     private final ConnectionListener<? super BrokerConnection> listener;
@@ -78,6 +83,9 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     /** How long a retry of MQTT 5 waits for its CONNACK. */
     private Duration retryTimeout = Duration.ZERO;
 
+    private String clientId;
+    private int sockets = 1;
+    private boolean established;
     private boolean probeCreatedSession;
     private boolean earlierConnectUnanswered;
     private boolean closed;
@@ -96,6 +104,8 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         this.platform = platform;
         this.resolver = resolver;
         negotiation = new VersionNegotiation(settings, versions);
+        observer = settings.options().observer();
+        clientId = settings.clientId();
         this.thread = thread;
         this.budget = budget;
         this.listener = listener;
@@ -115,6 +125,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     public void connect() {
         Duration limit = broker.connectTimeout();
         execute(() -> {
+            observer.connecting(this, settings);
             startedAt = thread.ticker().nanoTime();
             deadline = thread.schedule(this::timedOut, limit.toNanos(), TimeUnit.NANOSECONDS);
         });
@@ -308,6 +319,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     private void close(Consumer<ConnectHandler> how) {
         closed = true;
+        observer.closed(this);
         cancelDeadline();
         if (pipeline != null) {
             how.accept(pipeline.connect);
@@ -325,9 +337,10 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     }
 
     /** Closes the connection and notifies the listener. */
-    private void fail(RemoteException reason) {
+    private void fail(RemoteException cause) {
         if (!closed) {
             negotiation.failed();
+            RemoteException reason = observe(cause);
             if (pipeline != null) {
                 pipeline.inbound.deliverBatch();
             }
@@ -338,6 +351,32 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 listener.disconnected(mayHaveStartedSession() ? reason.afterUnansweredConnect() : reason);
             }
         }
+    }
+
+    private RemoteException observe(RemoteException failure) {
+        if (!established) {
+            observer.attemptFailed(this, failure, sockets);
+            return failure;
+        }
+        return observer.lost(
+                this,
+                failure,
+                isTransferring() ? Duration.ZERO : pipeline().idleClock.idle());
+    }
+
+    /**
+     * NATS refuses a dot in a client ID. The configured ID is always tried first, so a session under it is kept while the broker accepts
+     * it. The hash keeps IDs apart that differ only in their separators. Returns whether there is another ID to try.
+     */
+    private boolean substituteClientId() {
+        // MQTT 3.1 has no room for the hash.
+        if (!RESERVED_BY_NATS.matcher(clientId).find()
+                || clientId.equals(broker.link().clientid())
+                || settings.version() == ProtocolVersion.V3) {
+            return false;
+        }
+        clientId = RESERVED_BY_NATS.matcher(clientId).replaceAll("_") + "-" + ClientIdHash.of(clientId);
+        return true;
     }
 
     /** The handlers of one channel. Each address and each protocol version is tried on a new channel. */
@@ -351,6 +390,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         private final OutboundHandler outbound;
         private final InboundHandler inbound;
         private final KeepAliveHandler keepAlive;
+        private final IdleClock idleClock = new IdleClock(thread.ticker());
         private final TlsClient.@Nullable Handler tls;
         private final @Nullable TokenRenewal renewal;
         private volatile @Nullable PublishWindow window;
@@ -367,10 +407,18 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
             boolean v5 = version == ProtocolVersion.V5;
             MqttFrameDecoder frames = new MqttFrameDecoder(settings.maxPacketSize(), v5);
             connect = new ConnectHandler(
-                    channel, broker, Packets.connect(settings, version, target.login()), frames, this);
+                    channel,
+                    broker,
+                    Packets.connect(settings.withClientId(clientId), version, target.login()),
+                    frames,
+                    this);
             outbound = new OutboundHandler(channel, v5, settings.options().minBytesPerSecond());
             inbound = new InboundHandler(channel, outbound, budget, this::arrived, messages::released);
-            keepAlive = new KeepAliveHandler(outbound, inbound::appliesBackpressure, this::failed);
+            keepAlive = new KeepAliveHandler(
+                    outbound,
+                    inbound::appliesBackpressure,
+                    this::failed,
+                    ignores -> observer.ignoresPings(BrokerConnection.this, ignores));
 
             ChannelPipeline handlers = channel.pipeline().addFirst(keepAlive);
             tls = target.tls() == null ? null : target.tls().handler(broker, settings.clientId());
@@ -383,7 +431,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
             // Lenient: closing the connection on invalid UTF-8 would make the broker redeliver the message for ever.
             handlers.addLast(frames, new MqttDecoder(Integer.MAX_VALUE, MAX_CLIENT_ID_BYTES, false));
             handlers.addLast(outbound.byteCounter(), MqttEncoder.INSTANCE);
-            handlers.addLast(connect);
+            handlers.addLast(connect, idleClock);
             renewal = broker.access().authDataFile() == null
                     ? null
                     : new TokenRenewal(
@@ -438,8 +486,10 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 probeCreatedSession = !connack.sessionPresent();
                 connect.disconnect();
                 retryTimeout = retryTimeoutAfterProbe();
-                open(target, addressIndex);
+                reopen();
             } else {
+                established = true;
+                observer.accepted(BrokerConnection.this, clientId);
                 if (settings.options().has(ConnectionOptions.Feature.TOPIC_ALIASES)) {
                     outbound.useAliases(
                             new TopicAliases(Packets.topicAliasMaximum(message), connack.maximumPacketSize()));
@@ -456,6 +506,11 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 }
                 checkSession(probeCreatedSession ? connack.withoutSession() : connack);
             }
+        }
+
+        private void reopen() {
+            sockets++;
+            open(target, addressIndex);
         }
 
         private void checkSession(Connack connack) {
@@ -487,8 +542,8 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         @Override
         public void rejected(int code, RemoteException reason) {
             earlierConnectUnanswered |= connect.isUnanswered();
-            if (negotiation.rejected(code)) {
-                open(target, addressIndex);
+            if ((ReasonCodes.isInvalidClientId(code) && substituteClientId()) || negotiation.rejected(code)) {
+                reopen();
             } else if (negotiation.withholdsFallback()) {
                 fail(new RemoteException(
                         reason.reason(),

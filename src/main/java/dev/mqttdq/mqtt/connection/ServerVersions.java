@@ -13,6 +13,9 @@ public final class ServerVersions {
     /** This many failed attempts in a row outweigh an accepted MQTT 5 connection. */
     private static final int ATTEMPTS_TO_FORGET = 10;
 
+    /** Behind a proxy whose broker is down, each check of MQTT 3.1.1 doubles the connections of an attempt. */
+    private static final int ATTEMPTS_WITHOUT_PROBE = 7;
+
     /** Connection tests may name any server. */
     private static final int MAX_SERVERS = 1_024;
 
@@ -21,6 +24,7 @@ public final class ServerVersions {
         boolean acceptedV5;
         int unansweredV5;
         int onlyV4Accepted;
+        int probesToSkip;
     }
 
     private final Map<ServerAddress, Evidence> leastRecentFirst = new LinkedHashMap<>(16, 0.75f, true);
@@ -50,7 +54,19 @@ public final class ServerVersions {
 
     /** MQTT 3.1.1 has failed too, so the version does not explain the silence. */
     synchronized void failedV4(ServerAddress server) {
-        of(server).unansweredV5 = 0;
+        Evidence evidence = of(server);
+        evidence.unansweredV5 = 0;
+        evidence.probesToSkip = evidence.acceptedV5 ? ATTEMPTS_WITHOUT_PROBE : 0;
+    }
+
+    /** The server has closed an MQTT 5 connection without a response. Returns whether to check if it accepts MQTT 3.1.1. */
+    synchronized boolean closedV5(ServerAddress server) {
+        Evidence evidence = of(server);
+        if (evidence.probesToSkip == 0) {
+            return true;
+        }
+        evidence.probesToSkip--;
+        return false;
     }
 
     synchronized boolean mayIgnoreV5(ServerAddress server) {

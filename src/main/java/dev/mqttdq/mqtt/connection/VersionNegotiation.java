@@ -86,6 +86,9 @@ final class VersionNegotiation {
             known.refusedV5(server);
             step = Step.USE_V4;
         } else if (step == Step.TRY_V5) {
+            if (!known.closedV5(server)) {
+                return false;
+            }
             step = Step.PROBE_V4;
         } else if (++retries == V5_RETRIES) {
             if (!known.onlyV4Accepted(server)) {

@@ -80,4 +80,9 @@ public final class ReasonCodes {
     public static boolean isUnsupportedVersion(int code) {
         return code == 1 || code == 0x84;
     }
+
+    /** Whether a CONNACK of any version refuses the client ID. */
+    public static boolean isInvalidClientId(int code) {
+        return code == 2 || code == 0x85;
+    }
 }

@@ -36,6 +36,7 @@ public class RemoteException extends RuntimeException {
         SUBSCRIBING,
         OTHER_PUBLISHER,
         OWN_RECONNECT,
+        EXPLAINED,
         SESSION_CHECK,
         UNANSWERED_CONNECT
     }
@@ -111,6 +112,11 @@ public class RemoteException extends RuntimeException {
         return new RemoteException(reason, code, String.valueOf(getMessage()), Kind.UNANSWERED_CONNECT);
     }
 
+    /** A close by the peer whose cause is known, so that neither a message nor another client is blamed for it. */
+    public static RemoteException explainedClose(String cause) {
+        return new RemoteException(Reason.CONNECTION_LOST, 0, "connection lost: " + cause, Kind.EXPLAINED);
+    }
+
     /** Whether the failed attempt may have started a new, empty session, which the next CONNACK would report as present. */
     public boolean mayHaveStartedSession() {
         return kind == Kind.UNANSWERED_CONNECT;
@@ -137,7 +143,7 @@ public class RemoteException extends RuntimeException {
 
     /** This failure as reported to a user of a shared connection whose message was not the only one in flight. */
     public RemoteException ofOthers() {
-        return isOwnReconnect()
+        return isOwnReconnect() || kind == Kind.EXPLAINED
                 ? this
                 : new RemoteException(reason, code, String.valueOf(getMessage()), Kind.OTHER_PUBLISHER);
     }
@@ -165,9 +171,9 @@ public class RemoteException extends RuntimeException {
         return kind == Kind.SUBSCRIBING;
     }
 
-    /** Whether the broker disconnected for a stated reason of its own, such as a quota or a shutdown. */
+    /** Whether the broker disconnected for a known reason of its own, such as a quota or a shutdown. */
     public boolean isBrokerFault() {
-        return reason == Reason.CONNECTION_LOST && !ReasonCodes.mayMeanAMessage(code);
+        return kind == Kind.EXPLAINED || (reason == Reason.CONNECTION_LOST && !ReasonCodes.mayMeanAMessage(code));
     }
 
     /** Whether the acknowledgement timeout or the keep-alive expired. */

@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress.session.stored;
 
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.catalog.Catalog;
@@ -37,6 +38,7 @@ public final class SessionStore {
     private static final int VERSION = 3;
 
     private static final int PROTOCOLS_VERSION = 1;
+    private static final int EXCLUSIVE_VERSION = 1;
 
     /** The bridge of a version 1 entry, until one claims it by its client ID. */
     private static final String UNCLAIMED = "";
@@ -49,6 +51,9 @@ public final class SessionStore {
 
     /** The protocol version of each session whose last connection did not use MQTT 5. */
     private final StoredProperties legacyProtocols;
+
+    /** By the key and server of each remote that allows only one connection: the session that this connection belongs to. */
+    private final StoredProperties exclusive;
 
     private volatile BooleanSupplier mayUnsubscribe = () -> true;
     private volatile Runnable onSaveFailure = () -> {};
@@ -65,6 +70,7 @@ public final class SessionStore {
             onSaveFailure.run();
         };
         legacyProtocols = new StoredProperties(catalog, key + ".protocols", PROTOCOLS_VERSION, onFailure);
+        exclusive = new StoredProperties(catalog, key + ".exclusive", EXCLUSIVE_VERSION, onFailure);
         StoredProperties main = new StoredProperties(catalog, key, VERSION, onFailure);
         main.migrate(SessionStore::migrate);
         entries = new SessionEntries(main, catalog, key, onFailure);
@@ -125,6 +131,30 @@ public final class SessionStore {
 
     public void recordProtocol(String key, ProtocolVersion negotiated) {
         legacyProtocols.put(key, negotiated == ProtocolVersion.V5 ? null : negotiated.name());
+    }
+
+    /**
+     * Records whether the source of this session allows only one connection. After a restart, a publisher's connection could otherwise
+     * discard the session before the limit is noticed again.
+     */
+    public synchronized void recordConnectionLimit(LocalSubscription subscription, boolean limited) {
+        BrokerSettings source = subscription.source();
+        if (!limited) {
+            exclusive.put(exclusiveKey(source), null);
+        } else if (exclusiveClientId(source).isEmpty()) {
+            exclusive.put(exclusiveKey(source), subscription.clientId());
+        }
+    }
+
+    /** The client ID of the only connection that this broker allows; empty if it has no such limit, or the session has ended. */
+    public synchronized Optional<String> exclusiveClientId(BrokerSettings broker) {
+        return Optional.ofNullable(exclusive.get(exclusiveKey(broker)))
+                .filter(key -> isAt(broker.server(), lines(key)))
+                .map(SessionEntries::clientId);
+    }
+
+    private static String exclusiveKey(BrokerSettings broker) {
+        return broker.key() + "@" + broker.server();
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.mqttdq.ingress.session.stored;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.TestSettings;
+import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.ingress.session.stored.LocalSubscription.Instance;
@@ -35,6 +36,27 @@ class SessionStoreTest {
         List<String> earlier = store().begin(subscription("b/#", Qos.EXACTLY_ONCE));
 
         assertThat(earlier).containsExactly("a/#");
+    }
+
+    @Test
+    void readsAConnectionLimitInVersion1UntilItsSessionEnds() throws IOException {
+        BrokerSettings cloud = ConfigurationSources.hocon("remotes.cloud.server = \"broker:1883\"")
+                .load()
+                .broker("cloud");
+        Files.writeString(dataDir.resolve("sessions"), """
+                #version=3
+                site=broker\\:1883\\na\\n2 x/\\#
+                """);
+        Files.writeString(dataDir.resolve("sessions.exclusive"), """
+                #version=1
+                remotes.cloud@broker\\:1883=site
+                """);
+        SessionStore store = new SessionStore(new DiskCatalog(dataDir), "sessions");
+
+        assertThat(store.exclusiveClientId(cloud)).contains("site");
+
+        store.ended("site");
+        assertThat(store.exclusiveClientId(cloud)).isEmpty();
     }
 
     @Test

@@ -1,0 +1,125 @@
+package dev.mqttdq.mqtt.client;
+
+import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.mqtt.ConnectionSettings;
+import dev.mqttdq.mqtt.packet.RemoteException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One back-off for all users of a remote. While a server has no connection and refuses new ones, they take turns, so that it gets the
+ * retries of one client. Thread-safe.
+ */
+final class ConnectThrottle {
+
+    /** How soon the waiting users follow the first one that connects. */
+    private static final Duration POLL = Duration.ofMillis(250);
+
+    /**
+     * @param delay until the user should ask again
+     * @param cause why the latest attempt of any user failed; null while another user is trying
+     */
+    record Wait(Duration delay, @Nullable RemoteException cause) {}
+
+    private static final class Outage {
+        final Set<Object> waiting = new LinkedHashSet<>();
+        final Set<Object> released = new HashSet<>();
+        RemoteException cause;
+        boolean answered;
+        int failures;
+        int mostSockets;
+        long lastFailure;
+
+        /** After the last failure; null until a user asks for its turn. */
+        @Nullable
+        Duration delay;
+
+        @Nullable
+        Object trying;
+
+        long turnEnds;
+
+        Outage(RemoteException cause) {
+            this.cause = cause;
+        }
+    }
+
+    private final Map<ServerAddress, Integer> open = new HashMap<>();
+    private final Map<ServerAddress, Outage> outages = new HashMap<>();
+
+    synchronized void opened(ServerAddress server) {
+        open.merge(server, 1, Integer::sum);
+        outages.remove(server);
+    }
+
+    synchronized void closed(ServerAddress server) {
+        open.computeIfPresent(server, (any, count) -> count == 1 ? null : count - 1);
+    }
+
+    /** @param sockets an attempt that has opened several counts as many */
+    synchronized void failed(ServerAddress server, RemoteException cause, int sockets, long startedAt, long now) {
+        if (open.containsKey(server)) {
+            return;
+        }
+        Outage outage = outages.computeIfAbsent(server, any -> new Outage(cause));
+        outage.cause = cause;
+        if (cause.reason() == RemoteException.Reason.REASON_CODE && !outage.answered) {
+            // The server is back, and may refuse only this client ID.
+            outage.answered = true;
+            outage.released.addAll(outage.waiting);
+        }
+        // Attempts that overlap are one failure.
+        if (outage.failures == 0 || startedAt - outage.lastFailure >= 0) {
+            outage.failures += outage.failures == 0 ? 1 : sockets;
+            outage.mostSockets = sockets;
+            outage.lastFailure = now;
+            outage.delay = null;
+        } else if (sockets > outage.mostSockets) {
+            outage.failures += sockets - outage.mostSockets;
+            outage.mostSockets = sockets;
+        }
+    }
+
+    /** Returns null if the user may retry now. Either way, it has to {@link #leave} when its attempt ends or it stops. */
+    synchronized @Nullable Wait requestTurn(Object user, ConnectionSettings attempt, BackOff backOff, long now) {
+        Outage outage = outages.get(attempt.server());
+        if (outage == null || outage.released.contains(user)) {
+            leave(user);
+            return null;
+        }
+        outage.waiting.add(user);
+        if (outage.delay == null) {
+            outage.delay = backOff.after(outage.failures);
+        }
+        long remaining = outage.lastFailure + outage.delay.toNanos() - now;
+        if (remaining > 0) {
+            return new Wait(Duration.ofNanos(Math.min(remaining, POLL.toNanos())), outage.cause);
+        }
+        if (outage.trying != null && now - outage.turnEnds < 0) {
+            return new Wait(POLL, null);
+        }
+        if (!outage.waiting.iterator().next().equals(user)) {
+            return new Wait(POLL, outage.cause);
+        }
+        leave(user);
+        outage.trying = user;
+        outage.turnEnds = now + attempt.broker().connectTimeout().toNanos();
+        return null;
+    }
+
+    synchronized void leave(Object user) {
+        for (Outage outage : outages.values()) {
+            outage.waiting.remove(user);
+            outage.released.remove(user);
+            if (user.equals(outage.trying)) {
+                outage.trying = null;
+            }
+        }
+    }
+}

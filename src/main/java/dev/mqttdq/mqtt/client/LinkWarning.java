@@ -1,0 +1,14 @@
+package dev.mqttdq.mqtt.client;
+
+/**
+ * A conclusion about a broker, or the path to it, that the status shows while it holds.
+ *
+ * @param kind a stable identifier
+ * @param losesIncoming whether messages from this broker may be lost
+ */
+public record LinkWarning(String kind, String message, String advice, boolean losesIncoming) {
+
+    LinkWarning(String kind, String message, String advice) {
+        this(kind, message, advice, false);
+    }
+}
