@@ -23,6 +23,9 @@ import tools.jackson.databind.JsonNode;
 @RequiresPrograms("mosquitto")
 class ReverseProxiesIT {
 
+    /** On a loaded machine, a late ping or a late close restarts the count. */
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
     @TempDir
     Path directory;
 
@@ -92,18 +95,23 @@ class ReverseProxiesIT {
                     .start()
                     .awaitReady()) {
 
-                await("one connection has outlived the timeout twice").until(() -> {
-                    String log = broker.log();
-                    return log.substring(Math.max(0, log.lastIndexOf(" as equal-0 ")))
-                                    .lines()
-                                    .filter(line -> line.endsWith("PINGREQ from equal-0"))
-                                    .count()
-                            > 2;
-                });
+                await("one connection has outlived the timeout twice")
+                        .atMost(PATIENCE)
+                        .until(() -> {
+                            String log = broker.log();
+                            return log.substring(Math.max(0, log.lastIndexOf(" as equal-0 ")))
+                                            .lines()
+                                            .filter(line -> line.endsWith("PINGREQ from equal-0"))
+                                            .count()
+                                    > 2;
+                        });
 
-                await().untilAsserted(() -> assertThat(bridge(service, "longer").path("warnings"))
-                        .anySatisfy(warning ->
-                                assertThat(warning.path("kind").asString()).isEqualTo("idle_timeout")));
+                await().atMost(PATIENCE)
+                        .untilAsserted(() -> assertThat(
+                                        bridge(service, "longer").path("warnings"))
+                                .anySatisfy(warning -> assertThat(
+                                                warning.path("kind").asString())
+                                        .isEqualTo("idle_timeout")));
                 assertThat(service.log())
                         .containsPattern(
                                 "remotes.longer: connections to remote 'longer' are closed after \\d+ s without traffic");
