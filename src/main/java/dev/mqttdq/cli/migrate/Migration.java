@@ -44,6 +44,7 @@ public final class Migration {
             "local-sessions.properties.drops",
             "local-sessions.properties.shared",
             "local-sessions.properties.protocols",
+            "local-sessions.properties.exclusive",
             "queue-sessions.properties",
             "queue-sessions.properties.drops",
             "queue-sessions.properties.protocols",
