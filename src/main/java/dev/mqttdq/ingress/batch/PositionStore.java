@@ -110,12 +110,25 @@ public final class PositionStore {
         return positions.stream(topic, id, runtime.wallClock().millis());
     }
 
-    /** Adds the positions of the messages that were stored after the document. Fails while a partition cannot be read. */
+    /**
+     * Adds the positions of the messages that were stored after the document. Fails while a partition cannot be read. Its hold then
+     * stays, or it would deliver those messages and lose their keys as soon as it recovers. The others do not wait for it.
+     */
     CompletableFuture<?> recover() {
-        return CompletableFuture.allOf(IntStream.range(0, endOffsets.size())
+        List<CompletableFuture<Void>> reads = IntStream.range(0, endOffsets.size())
                 .mapToObj(index ->
                         recover(partitions.get(index), endOffsets.get(index), endOffsets.get(index) + MAX_RECOVERED))
-                .toArray(CompletableFuture[]::new));
+                .toList();
+        return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+                .whenCompleteAsync(
+                        (done, failure) -> {
+                            for (int index = 0; failure != null && index < reads.size(); index++) {
+                                if (!reads.get(index).isCompletedExceptionally()) {
+                                    partitions.get(index).holdFrom(Long.MAX_VALUE);
+                                }
+                            }
+                        },
+                        runtime.loop()::execute);
     }
 
     /** Stops at the first missing message. It is stored again, and so must be all after it, or it would overwrite newer values. */
@@ -172,7 +185,7 @@ public final class PositionStore {
                 .whenCompleteAsync((done, failure) -> release(), runtime.loop()::execute);
     }
 
-    void release() {
+    private void release() {
         partitions.forEach(partition -> partition.holdFrom(Long.MAX_VALUE));
     }
 

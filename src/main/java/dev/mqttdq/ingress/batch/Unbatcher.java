@@ -186,7 +186,6 @@ public final class Unbatcher {
 
     /** A partition that cannot be read reports that itself, in the bridge's status. */
     private void retryLater(Throwable failure, Runnable retry) {
-        positions.release();
         loop.schedule(RETRY, retry);
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
