@@ -119,7 +119,7 @@ final class LogPartitionQueue implements PartitionQueue {
 
     @Override
     public CompletableFuture<List<StoredMessage>> browse(long from, int maxMessages, long maxBytes) {
-        return submit(content -> content.browse(from, maxMessages, maxBytes));
+        return submit(content -> content.browse(from, Math.min(maxMessages, context.browsedMessages()), maxBytes));
     }
 
     @Override

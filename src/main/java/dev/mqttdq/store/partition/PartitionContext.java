@@ -23,6 +23,7 @@ record PartitionContext(
         StoreExecutor threads,
         HeapPermits heap,
         KeyBudget keys,
+        int browsedMessages,
         StallWatch stalls) {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionContext.class);

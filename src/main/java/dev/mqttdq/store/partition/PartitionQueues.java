@@ -18,6 +18,16 @@ import java.util.function.Supplier;
 /** Opens partitions on the logs of any engine. The partitions of a volume share threads, so a hung volume blocks no other. Thread-safe. */
 public final class PartitionQueues {
 
+    /**
+     * Lower ones make a test reach them.
+     *
+     * @param indexedKeys of all partitions together
+     * @param browsedMessages in one result of {@link PartitionQueue#browse}
+     */
+    public record Limits(long indexedKeys, int browsedMessages) {
+        public static final Limits DEFAULT = new Limits(MemoryBudget.OF_PROCESS.indexedKeys(), Integer.MAX_VALUE);
+    }
+
     private final InstantSource clock;
     private final LongSupplier nanoTime;
     private final LogStore logs;
@@ -30,6 +40,7 @@ public final class PartitionQueues {
 
     private final HeapPermits heap;
     private final KeyBudget keys;
+    private final int browsedMessages;
 
     /** @param clock the time base of message ages */
     public PartitionQueues(LogStore logs, InstantSource clock, LongSupplier nanoTime) {
@@ -43,17 +54,18 @@ public final class PartitionQueues {
             LongSupplier nanoTime,
             Supplier<StoreExecutor> executors,
             Executor volumeLookups) {
-        this(logs, clock, nanoTime, executors, volumeLookups, MemoryBudget.OF_PROCESS.indexedKeys());
+        this(logs, clock, nanoTime, executors, volumeLookups, Limits.DEFAULT);
     }
 
-    PartitionQueues(
+    public PartitionQueues(
             LogStore logs,
             InstantSource clock,
             LongSupplier nanoTime,
             Supplier<StoreExecutor> executors,
             Executor volumeLookups,
-            long indexedKeys) {
-        keys = new KeyBudget(indexedKeys);
+            Limits limits) {
+        keys = new KeyBudget(limits.indexedKeys());
+        browsedMessages = limits.browsedMessages();
         this.executors = executors;
         this.volumeLookups = volumeLookups;
         this.logs = logs;
@@ -88,6 +100,7 @@ public final class PartitionQueues {
                             threads,
                             heap,
                             keys,
+                            browsedMessages,
                             new StallWatch(nanoTime));
                     return new LogPartitionQueue(context, settings, countFound).start();
                 });

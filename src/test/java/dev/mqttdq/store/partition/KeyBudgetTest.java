@@ -26,7 +26,7 @@ class KeyBudgetTest {
             System::nanoTime,
             StoreThreads::new,
             Runnable::run,
-            2);
+            new PartitionQueues.Limits(2, Integer.MAX_VALUE));
 
     @Test
     void keysBeyondTheBudgetKeepAllValuesInOrderAndAreReportedUntilTheyAreDelivered() {

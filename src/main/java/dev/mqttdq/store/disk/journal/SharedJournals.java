@@ -25,12 +25,11 @@ public final class SharedJournals {
 
     public static final String FILE = "shared-journal";
 
-    private static final long MAX_BYTES = 2L * 1024 * 1024;
-
     /** Half of a volume's store threads, so that partitions that wait for each other delay no other bridge. */
     private static final int MAX_WAITERS = 8;
 
     private final Disk disk;
+    private final long maxBytes;
     private final JournalFile.Linger linger;
     private final InstantSource clock;
 
@@ -50,7 +49,8 @@ public final class SharedJournals {
     }
 
     /** @param linger how long a partition's batch waits for those of the others */
-    public SharedJournals(Disk disk, Duration linger, InstantSource clock) {
+    public SharedJournals(Disk disk, long maxBytes, Duration linger, InstantSource clock) {
+        this.maxBytes = maxBytes;
         this.clock = clock;
         this.disk = disk;
         this.linger = new JournalFile.Linger(linger, new Semaphore(MAX_WAITERS));
@@ -161,7 +161,7 @@ public final class SharedJournals {
                     return null;
                 }
                 if (slot.journal == null) {
-                    slot.journal = new JournalFile(leftover.file(), disk, MAX_BYTES, linger, clock);
+                    slot.journal = new JournalFile(leftover.file(), disk, maxBytes, linger, clock);
                 }
                 return slot.journal.join(index(partition), wakeUp);
             }

@@ -56,11 +56,13 @@ final class DiskLog implements PartitionLog {
             Set<Path> inUse,
             OpenFileBudget openFiles,
             SharedJournals journals,
-            UnreadablePages unreadable) {}
+            UnreadablePages unreadable,
+            long maxSegmentBytes) {}
 
     private final PartitionDirectory directory;
     private final InstantSource clock;
     private final OpenFileBudget openFiles;
+    private final long maxSegmentBytes;
     private final DirectoryLock lock;
     private final SharedJournals.@Nullable Share share;
     private final PartitionRecovery recovery;
@@ -75,6 +77,7 @@ final class DiskLog implements PartitionLog {
         this.directory = directory;
         this.settings = settings;
         openFiles = context.openFiles();
+        maxSegmentBytes = context.maxSegmentBytes();
         clock = context.clock();
         recovery = new PartitionRecovery(directory, context.unreadable(), clock);
         directory.mark().claim(any -> true);
@@ -154,8 +157,8 @@ final class DiskLog implements PartitionLog {
     }
 
     private long segmentBytes() {
-        return Math.max(
-                SMALLEST_SEGMENT_BYTES, Math.min(settings.segmentBytes(), settings.maxTotalBytes() / LEAST_SEGMENTS));
+        long configured = Math.min(settings.segmentBytes(), settings.maxTotalBytes() / LEAST_SEGMENTS);
+        return Math.min(maxSegmentBytes, Math.max(SMALLEST_SEGMENT_BYTES, configured));
     }
 
     private long idleTailBytes() {

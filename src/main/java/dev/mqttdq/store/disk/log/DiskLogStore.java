@@ -24,6 +24,11 @@ public final class DiskLogStore implements LogStore {
     /** How long the partitions of a bridge wait for each other's part of a commit, which normally follows within a millisecond. */
     private static final Duration LINGER = Duration.ofMillis(20);
 
+    /** The maximum sizes of a segment, whatever its settings, and of a shared journal. Lower ones make a test reach them. */
+    record Sizes(long segmentBytes, long sharedJournalBytes) {
+        static final Sizes DEFAULT = new Sizes(Long.MAX_VALUE, 2L * 1024 * 1024);
+    }
+
     private final Disk disk;
     private final DiskLog.Context context;
 
@@ -38,14 +43,19 @@ public final class DiskLogStore implements LogStore {
 
     /** @param linger zero if all partitions run on one thread */
     DiskLogStore(InstantSource clock, Disk disk, Duration linger) {
+        this(clock, disk, linger, Sizes.DEFAULT);
+    }
+
+    DiskLogStore(InstantSource clock, Disk disk, Duration linger, Sizes sizes) {
         this.disk = disk;
         UnreadablePages unreadable = new UnreadablePages(disk, UnreadablePages.ATTEMPTS);
         context = new DiskLog.Context(
                 clock,
                 ConcurrentHashMap.newKeySet(),
                 new OpenFileBudget(MemoryBudget.OF_PROCESS.openSegments()),
-                new SharedJournals(disk, linger, clock),
-                unreadable);
+                new SharedJournals(disk, sizes.sharedJournalBytes(), linger, clock),
+                unreadable,
+                sizes.segmentBytes());
     }
 
     public static LogId id(Path directory) {
