@@ -140,6 +140,18 @@ class ReplaysTest {
     }
 
     @Test
+    void sendsEveryMessageOfSeveralPages() {
+        deliver(1_010);
+        awaitKept(1_010);
+
+        start(START);
+
+        assertThat(awaitEnd())
+                .extracting(ReplayProgress::state, ReplayProgress::delivered)
+                .containsExactly(State.DONE, 1_010L);
+    }
+
+    @Test
     void messagesDoNotExpireWhileTheReplayWaits() {
         deliver(20);
         awaitKept(20);

@@ -5,16 +5,24 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.batch.BatchCodec;
+import dev.mqttdq.batch.BatchHeader;
+import dev.mqttdq.batch.InvalidBatchException;
+import dev.mqttdq.batch.PositionRange;
 import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.simulation.BatchNetwork.Node;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -308,6 +316,49 @@ class BatchScenariosTest {
         assertThat(site.bridge().statusReason())
                 .contains("invalid_batch", "the receiver cannot unpack", "max_packet_size");
         assertThat(site.bridge().batches().sent()).isLessThan(6);
+    }
+
+    @Test
+    void aBatchIsSettledOnlyByReceiptsForAllItsStreams() throws InvalidBatchException {
+        Node site = sender("site", "buffer_pool_size = 2, batch.max_delay = 1s");
+        IntStream.range(0, 20).forEach(number -> site.local.publish("d/" + number, "value"));
+        network.run(ofSeconds(3));
+        List<BatchHeader.Section> sections = BatchCodec.decode(
+                        network.cloud.published("batches/site").get(0).payload(), "", 0, BatchCodec.MIN_UNPACKED_BYTES)
+                .header()
+                .streams();
+        assertThat(sections).hasSize(2);
+
+        confirm(sections.get(0).id(), sections.get(0).covered());
+        assertThat(site.bridge().counts().dequeue())
+                .as("after one of two receipts")
+                .isZero();
+        confirm("other", sections.get(1).covered());
+        assertThat(site.bridge().counts().dequeue())
+                .as("after a receipt for another stream")
+                .isZero();
+        confirm(sections.get(1).id(), sections.get(1).covered());
+        assertThat(site.bridge().counts().publish()).isEqualTo(20);
+    }
+
+    private void confirm(String stream, PositionRange stored) {
+        Receipt receipt = new Receipt(List.of(new Receipt.Entry(stream, stored, null)));
+        network.cloud.publish(Receipt.topic("batches/site"), new String(receipt.encode(), StandardCharsets.UTF_8));
+        network.run(ofSeconds(1));
+    }
+
+    @Test
+    void aSenderWithACommitIntervalStoresOncePerInterval() {
+        Node site = sender("site", "queue.commit_interval = 2s");
+        Set<Long> enqueued = new HashSet<>();
+
+        for (int number = 0; number < 100; number++) {
+            site.local.publish("d/1", "value");
+            network.run(Duration.ofMillis(100));
+            enqueued.add(site.bridge().counts().enqueue());
+        }
+
+        assertThat(enqueued).as("the counts in five intervals").hasSizeBetween(5, 7);
     }
 
     @Test

@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,18 @@ class QueueLimitsTest extends EngineContract {
             assertThat(queue.counters.drop(DropReason.LIMIT)).isEqualTo(4_900);
             assertThat(numbers(queue.takeAll()))
                     .isEqualTo(IntStream.range(4_900, 5_000).boxed().toList());
+        }
+    }
+
+    @Test
+    void anEvictionHandlerGetsOnlyTheExcessWhileItHasNotSettledIt() {
+        List<StoredMessage> evicted = new CopyOnWriteArrayList<>();
+        try (QueueFixture queue = open(new QueueLimits(3, NEVER, NEVER, (message, reason) -> evicted.add(message)))) {
+            append(queue, 0, 5);
+
+            assertThat(queue.settledSnapshot().messages()).isEqualTo(5);
+            assertThat(numbers(evicted)).containsExactly(0, 1);
+            assertThat(numbers(queue.takeAll())).containsExactly(2, 3, 4);
         }
     }
 

@@ -31,6 +31,11 @@ public final class FaultyDisk implements Disk {
     public interface Watcher {
         default void beforeWrite(Path file, long position, ByteBuffer bytes) throws IOException {}
 
+        /** How many of the bytes a write at a position takes. */
+        default int writableBytes(int offered) {
+            return offered;
+        }
+
         default void beforeRead(Path file, long position, int length) throws IOException {}
 
         default void beforeTruncate(Path file, long size) throws IOException {}
@@ -39,6 +44,9 @@ public final class FaultyDisk implements Disk {
         default void beforeOpen(Path file) throws IOException {}
 
         default void beforeForce(Path file) throws IOException {}
+
+        /** An fsync of the data alone has begun. What is written from now on is not part of it. */
+        default void duringDataSync(Path file) {}
 
         default void beforeDirectorySync(Path directory) throws IOException {}
 
@@ -54,6 +62,8 @@ public final class FaultyDisk implements Disk {
 
     @Override
     public String scheme() {
+        // A file is opened right after this call, and a test may have several disks.
+        CURRENT.set(this);
         return SCHEME + ":";
     }
 
@@ -189,7 +199,10 @@ public final class FaultyDisk implements Disk {
                 throw disk.failure();
             }
             disk.watcher.beforeWrite(file, position, source.asReadOnlyBuffer());
-            return channel.write(source, position);
+            int written = channel.write(
+                    source.slice(source.position(), disk.watcher.writableBytes(source.remaining())), position);
+            source.position(source.position() + written);
+            return written;
         }
 
         @Override
@@ -204,6 +217,9 @@ public final class FaultyDisk implements Disk {
         public void force(boolean metaData) throws IOException {
             disk.change();
             disk.watcher.beforeForce(file);
+            if (!metaData) {
+                disk.watcher.duringDataSync(file);
+            }
         }
 
         @Override

@@ -314,6 +314,59 @@ class SharedJournalRecoveryTest {
     }
 
     @Test
+    void aResizeFsyncsThePartitionsBeforeItDeletesTheJournal() throws IOException {
+        fillAndCrash(2, 1, 10, INTERVAL);
+        List<String> steps = recordSteps();
+
+        new QueueLayout(bridge(), disk).prepare(7);
+
+        for (int index = 0; index < 2; index++) {
+            assertThat(steps)
+                    .containsSubsequence(
+                            "create " + partition(index).resolve(PartitionDirectory.JOURNAL),
+                            "fsync " + partition(index),
+                            "delete " + sharedJournal());
+        }
+    }
+
+    @Test
+    void aSegmentThatIsRebuiltFromADamagedJournalIsDurableAtOnce() throws IOException {
+        fillAndCrash(1, 10, 1, INTERVAL);
+        byte[] bytes = Files.readAllBytes(sharedJournal());
+        bytes[3 * PAGE_BYTES + 500] ^= 1;
+        Files.write(sharedJournal(), bytes);
+        List<String> steps = recordSteps();
+
+        assertThat(open(partition(0), INTERVAL).totals().messages()).isPositive();
+
+        int created = steps.indexOf("create " + new PartitionDirectory(partition(0), disk).segment(0));
+        assertThat(created).isNotNegative();
+        assertThat(steps.get(created + 1)).isEqualTo("fsync " + partition(0));
+    }
+
+    /** Records the changes of directories, and their fsyncs. */
+    private List<String> recordSteps() {
+        List<String> steps = new ArrayList<>();
+        disk.watch(new FaultyDisk.Watcher() {
+            @Override
+            public void beforeMove(Path source, Path target) {
+                steps.add("create " + target);
+            }
+
+            @Override
+            public void beforeDirectorySync(Path directory) {
+                steps.add("fsync " + directory);
+            }
+
+            @Override
+            public void beforeDelete(Path path) {
+                steps.add("delete " + path);
+            }
+        });
+        return steps;
+    }
+
+    @Test
     void aRetriedResizeRepeatsNoEntries() throws IOException {
         fillAndCrash(4, 10, 10, INTERVAL);
         failWrites(partition(3), "Input/output error");
