@@ -5,14 +5,22 @@ import dev.mqttdq.batch.InvalidBatchException;
 import dev.mqttdq.batch.Receipt;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.function.BooleanSupplier;
 
 /** How the remote broker passes batches and receipts on. While it is unreliable, it loses, repeats and reorders those that it has acknowledged. */
 final class BatchRelay {
 
+    /** A receiver remembers 16 ranges of a stream, so it cannot recognize a batch behind more gaps. Other faults add a few. */
+    private static final int MAX_GAPS_BEFORE_REPEAT = 12;
+
     private final ModelBroker broker;
     private final Random random;
+    /** By topic: the batches that were lost or delayed. */
+    private final Map<String, Integer> gaps = new HashMap<>();
 
     boolean unreliable;
 
@@ -49,24 +57,30 @@ final class BatchRelay {
         switch (unreliable ? random.nextInt(5) : -1) {
             case 0 -> {
                 broker.trace.add("the broker loses " + batch);
+                gaps.merge(batch.topic, 1, Integer::sum);
                 broker.ledger.lostAtSource(batch);
             }
             case 1 -> {
                 route(batch);
-                routeLater(batch);
+                int before = gaps.getOrDefault(batch.topic, 0);
+                routeLater(batch, () -> gaps.getOrDefault(batch.topic, 0) - before <= MAX_GAPS_BEFORE_REPEAT);
             }
             case 2 -> {
                 broker.trace.add("the broker delays " + batch);
-                routeLater(batch);
+                gaps.merge(batch.topic, 1, Integer::sum);
+                routeLater(batch, () -> true);
             }
             default -> route(batch);
         }
     }
 
-    private void routeLater(Message batch) {
+    private void routeLater(Message batch, BooleanSupplier stillDue) {
         broker.ledger.batchReordered(batch);
-        broker.scheduler.after(
-                Duration.ofMillis(random.nextInt(random.nextBoolean() ? 2_000 : 60_000)), () -> route(batch));
+        broker.scheduler.after(Duration.ofMillis(random.nextInt(random.nextBoolean() ? 2_000 : 60_000)), () -> {
+            if (stillDue.getAsBoolean()) {
+                route(batch);
+            }
+        });
     }
 
     private void route(Message batch) {

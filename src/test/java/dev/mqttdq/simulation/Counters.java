@@ -1,18 +1,27 @@
 package dev.mqttdq.simulation;
 
 import dev.mqttdq.simulation.Reach.Invariant;
+import java.util.IdentityHashMap;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** Compares the counters of one bridge or queue, in one process, with what it did. A settlement must count from its checkpoint on. */
+/**
+ * Compares the counters of one route, in one process, with what it did. A settlement must count from its checkpoint on. Each unit has
+ * counters of its own: a route gets a new one when it is renamed or added again.
+ */
 final class Counters {
 
+    private static final class Recorded {
+        long all;
+        long drops;
+        long uncompared;
+    }
+
     private final Reach reach;
+    private final IdentityHashMap<@Nullable Object, Recorded> byUnit = new IdentityHashMap<>();
     private long unstored;
     private long settled;
     private long settledAfterDelivery;
-    private long recorded;
-    private long recordedDrops;
-    private long uncompared;
 
     Counters(Reach reach) {
         this.reach = reach;
@@ -31,24 +40,28 @@ final class Counters {
         settledAfterDelivery += message.isPassedOn() ? 1 : 0;
     }
 
-    void recorded(Message message) {
-        recorded++;
-        recordedDrops += message.isPassedOn() ? 0 : 1;
-        uncompared++;
+    /** @param unit null for the queue of a removed bridge */
+    void recorded(@Nullable Object unit, Message message) {
+        Recorded recorded = byUnit.computeIfAbsent(unit, any -> new Recorded());
+        recorded.all++;
+        recorded.drops += message.isPassedOn() ? 0 : 1;
+        recorded.uncompared++;
     }
 
-    /** The counters start again at 0. */
-    void restart() {
-        for (; uncompared > 0; uncompared--) {
-            reach.exempt(Invariant.COUNTED, "the counters restarted before they could be read");
+    /** The process or the run has ended. */
+    void end() {
+        for (Recorded recorded : byUnit.values()) {
+            for (; recorded.uncompared > 0; recorded.uncompared--) {
+                reach.exempt(
+                        Invariant.COUNTED, "its bridge had no counters to read, or was removed before they were read");
+            }
         }
-        recorded = 0;
-        recordedDrops = 0;
     }
 
     /** Describes a wrong counter. */
     Optional<String> compare(SimulatedService.Status status) {
-        for (; uncompared > 0; uncompared--) {
+        Recorded recorded = byUnit.computeIfAbsent(status.unit(), any -> new Recorded());
+        for (; recorded.uncompared > 0; recorded.uncompared--) {
             reach.checked(Invariant.COUNTED);
         }
         long counted = status.published() + status.dropped();
@@ -57,11 +70,11 @@ final class Counters {
             return Optional.of("counts %d messages as delivered instead of %d"
                     .formatted(status.published(), settledAfterDelivery));
         }
-        if (status.dropped() < recordedDrops) {
-            return Optional.of("counts %d of %d dropped messages".formatted(status.dropped(), recordedDrops));
+        if (status.dropped() < recorded.drops) {
+            return Optional.of("counts %d of %d dropped messages".formatted(status.dropped(), recorded.drops));
         }
-        return counted < recorded || counted > most
-                ? Optional.of("counts %d messages instead of %d to %d".formatted(counted, recorded, most))
+        return counted < recorded.all || counted > most
+                ? Optional.of("counts %d messages instead of %d to %d".formatted(counted, recorded.all, most))
                 : Optional.empty();
     }
 }

@@ -8,12 +8,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Demands a cause for each duplicate. A message may be stored once for each time that the source sent it, and each stored copy may be
  * delivered once. A copy is delivered again only on another connection before it is settled, or after a fault undid its settlement.
  */
 final class Duplicates {
+
+    private static final int NO_CONNECTION = -1;
 
     private static final class Account {
         int mayStore;
@@ -84,6 +87,11 @@ final class Duplicates {
         return account.undoneSettlements-- > 0;
     }
 
+    /** Its unsettled deliveries may be repeated, also on the same connection. */
+    void abandonDeliveries(Message message) {
+        of(message).inFlight.replaceAll(connection -> NO_CONNECTION);
+    }
+
     void settled(Message message) {
         Account account = of(message);
         account.settledAt = scheduler.nanoTime();
@@ -100,10 +108,11 @@ final class Duplicates {
     }
 
     /** @param window how long a settlement of this message takes to become durable */
-    void recentSettlementsMayBeUndone(Function<Message, Duration> window) {
+    void recentSettlementsMayBeUndone(Predicate<Message> affected, Function<Message, Duration> window) {
         accounts.forEach((message, account) -> {
-            if (account.settledAt
-                    >= scheduler.nanoTime() - window.apply(message).toNanos()) {
+            if (affected.test(message)
+                    && account.settledAt
+                            >= scheduler.nanoTime() - window.apply(message).toNanos()) {
                 settlementMayBeUndone(message);
             }
         });

@@ -37,10 +37,6 @@ enum Fault {
         return this == POWER_FAILURE || this == POWER_FAILURE_IN_WRITE || this == KILL_IN_WRITE;
     }
 
-    boolean failsWrites() {
-        return this == DISK_FAILURE || this == DISK_DIRECTORY_FAILURE || this == DISK_EXHAUSTED;
-    }
-
     boolean affectsStorage() {
         return name().startsWith("DISK");
     }

@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 /** When each fault was active. */
 final class FaultHistory {
 
-    private record Period(Fault fault, long end) {}
+    private record Period(Fault fault, String host, long end) {}
 
     private final Scheduler scheduler;
     private final List<Period> periods = new ArrayList<>();
@@ -18,7 +18,11 @@ final class FaultHistory {
     }
 
     void begins(Fault fault, Duration duration) {
-        periods.add(new Period(fault, scheduler.nanoTime() + duration.toNanos()));
+        begins(fault, Scenario.MAIN_HOST, duration);
+    }
+
+    void begins(Fault fault, String host, Duration duration) {
+        periods.add(new Period(fault, host, scheduler.nanoTime() + duration.toNanos()));
     }
 
     boolean isEmpty() {
@@ -29,5 +33,12 @@ final class FaultHistory {
     boolean within(Duration time, Predicate<Fault> kind) {
         long since = scheduler.nanoTime() - time.toNanos();
         return periods.stream().anyMatch(period -> period.end >= since && kind.test(period.fault));
+    }
+
+    /** The same for the faults of one host. */
+    boolean within(Duration time, String host, Predicate<Fault> kind) {
+        long since = scheduler.nanoTime() - time.toNanos();
+        return periods.stream()
+                .anyMatch(period -> period.end >= since && period.host.equals(host) && kind.test(period.fault));
     }
 }

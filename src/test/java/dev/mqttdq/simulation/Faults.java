@@ -13,7 +13,7 @@ import java.util.Random;
 final class Faults {
 
     private final World world;
-    private final Host host;
+    private final Hosts hosts;
     private final Random random;
     private final Scenario scenario;
     private final List<Fault> kinds = new ArrayList<>(List.of(Fault.values()));
@@ -22,21 +22,28 @@ final class Faults {
 
     private boolean ended;
 
-    Faults(World world, Host host) {
+    Faults(World world, Hosts hosts) {
         this.world = world;
-        this.host = host;
+        this.hosts = hosts;
         random = world.random;
         scenario = world.scenario;
         if (scenario.consumers() == 0) {
             kinds.removeIf(kind -> kind.name().startsWith("CONSUMER"));
         }
-        world.disk.setOverwrite(world.pick(List.of(SimulatedDisk.Overwrite.values())));
+        hosts.all().forEach(host -> host.disk.setOverwrite(world.pick(List.of(SimulatedDisk.Overwrite.values()))));
         kinds.removeIf(kind -> kind.name().startsWith("BATCH") && !scenario.isBatched());
         // A few kinds per run meet each other more often than all kinds at once would.
         Collections.shuffle(kinds, random);
         kinds.subList(random.nextInt(8), kinds.size()).clear();
+        // Few replays are complete, because most bridges keep nothing or have delivered nothing in the period.
+        if (!kinds.isEmpty() && random.nextInt(3) == 0) {
+            kinds.add(Fault.REPLAY);
+        }
         if (scenario.isBatched() && random.nextBoolean()) {
             kinds.add(Fault.BATCH_CHAOS);
+        }
+        if (scenario.isBatched() && random.nextBoolean()) {
+            kinds.add(world.pick(List.of(Fault.KILL, Fault.KILL_IN_WRITE, Fault.POWER_FAILURE_IN_WRITE)));
         }
     }
 
@@ -54,29 +61,31 @@ final class Faults {
         Fault fault = world.pick(kinds);
         int port = world.pick(
                 List.of(Scenario.LOCAL_PORT, Scenario.REMOTE_PORT, Scenario.REMOTE_PORT, Scenario.REMOTE_PORT));
-        Link link = world.link(port);
+
         ModelBroker broker = port == Scenario.LOCAL_PORT ? world.local : world.remote;
         String route = world.pick(scenario.routes());
         String bridge = route.equals(Scenario.QUEUE) ? "up1" : route;
-        boolean atReceiver = scenario.isBatched() && route.equals(Scenario.SENDER) && random.nextBoolean();
-        String changed = atReceiver ? Scenario.RECEIVER : route;
+        String receiver = scenario.route(route).receiver();
+        boolean atReceiver = receiver != null && random.nextBoolean();
+        String changed = atReceiver ? receiver : route;
+        Host host = scenario.isBatched() ? world.pick(hosts.all()) : hosts.of(route);
+        Link link = host.link(port);
         Duration duration = Duration.ofMillis(random.nextInt(world.pick(List.of(2_000, 20_000, 150_000))));
-        world.trace.fault(
-                "%s (where it applies: %s, %s, %d ms)".formatted(fault, broker.name, changed, duration.toMillis()));
-        world.ledger.faults.begins(fault, duration);
-        SimulatedDisk disk = world.disk;
-        if (fault.affectsStorage()) {
-            world.ledger.storageFails();
+        world.trace.fault("%s (where it applies: %s, %s, %s, %d ms)"
+                .formatted(fault, host.name, broker.name, changed, duration.toMillis()));
+        world.ledger.faults.begins(fault, host.name, duration);
+        SimulatedDisk disk = host.disk;
+        if (fault.affectsStorage() || fault == Fault.LEASE_LOSS) {
+            world.ledger.writesFail(host.name);
         }
         switch (fault) {
-            case CUT ->
-                world.links().stream().filter(any -> any.leadsTo(broker)).forEach(Link::cut);
+            case CUT -> host.links().stream().filter(any -> any.leadsTo(broker)).forEach(Link::cut);
             case OUTAGE -> impair(link, Link.State.REFUSING, duration);
             case SILENT_LINK -> impair(link, Link.State.SILENT, duration);
             case ONE_WAY_LINK -> impair(link, Link.State.ONE_WAY, duration);
             case BROKER_RESTART -> broker.restart();
             case FOREIGN_CLIENT ->
-                scenario.configuration()
+                scenario.configuration(host.name)
                         .bridges()
                         .values()
                         .forEach(any -> broker.replaceSessions(any.clientidPrefix()));
@@ -95,52 +104,70 @@ final class Faults {
             case DISK_DIRECTORY_FAILURE -> during(duration, disk::setOneDirectoryFailing);
             case DISK_FAILURE -> during(duration, disk::setFailing);
             case DISK_HANG -> host.hangStorage(duration);
-            case KILL -> host.kill();
+            case KILL -> {
+                host.kill();
+                reconfigureWhileDown(host);
+            }
             case KILL_IN_WRITE ->
                 disk.beforeSync(1 + random.nextInt(20), () -> {
                     host.kill();
                     // Recovery must not build on what the killed process left unsynced.
                     world.scheduler.after(Duration.ofMillis(10_000 + random.nextInt(10_000)), host::failPower);
                 });
-            case POWER_FAILURE -> host.failPower();
-            case POWER_FAILURE_IN_WRITE -> disk.beforeSync(1 + random.nextInt(20), host::failPower);
-            case LEASE_LOSS -> {
-                world.ledger.leaseLost();
-                host.service().ownership.lose(duration);
+            case POWER_FAILURE -> {
+                host.failPower();
+                reconfigureWhileDown(host);
             }
+            case POWER_FAILURE_IN_WRITE -> disk.beforeSync(1 + random.nextInt(20), host::failPower);
+            case LEASE_LOSS -> host.service().ownership.lose(duration);
             case RESTART -> host.restart();
             case RELOAD -> {
                 scenario.chooseAgain(changed);
-                host.reload();
+                hosts.of(changed).reload();
             }
             case RENAME -> {
-                scenario.rename(changed);
-                host.reloadRoute(changed);
+                changeRoute(changed, () -> scenario.rename(changed));
             }
-            case REMOVE ->
-                during(duration, on -> {
-                    scenario.setRemoved(atReceiver ? changed : bridge, on);
-                    host.reloadRoute(atReceiver ? changed : bridge);
-                });
+            case REMOVE -> {
+                String removed = atReceiver ? changed : bridge;
+                during(duration, on -> changeRoute(removed, () -> scenario.setRemoved(removed, on)));
+            }
             case DISABLE ->
                 during(duration, on -> {
                     if (on) {
                         world.ledger.disabled(bridge);
                     }
-                    scenario.setDisabled(bridge, on);
-                    host.reloadRoute(bridge);
+                    changeRoute(bridge, () -> scenario.setDisabled(bridge, on));
                 });
-            case REPLAY -> host.replay(bridge, duration);
+            case REPLAY -> hosts.of(bridge).replay(bridge, duration);
             case PAUSE -> {
-                host.pause(route);
-                pauses.merge(route, 1, Integer::sum);
+                hosts.of(changed).pause(changed);
+                pauses.merge(changed, 1, Integer::sum);
                 world.scheduler.after(duration, () -> {
-                    if (pauses.merge(route, -1, Integer::sum) == 0) {
-                        host.resume(route);
+                    if (pauses.merge(changed, -1, Integer::sum) == 0) {
+                        hosts.of(changed).resume(changed);
                     }
                 });
             }
         }
+    }
+
+    /** Sometimes, so that a resize meets the files that the crash has left. */
+    private void reconfigureWhileDown(Host host) {
+
+        if (random.nextInt(3) == 0) {
+            String bridge = world.pick(scenario.bridgesOn(host.name));
+            world.trace.fault(bridge + " gets other settings");
+            world.ledger.faults.begins(Fault.RELOAD, host.name, Duration.ofSeconds(10));
+            scenario.chooseAgain(bridge);
+        }
+    }
+
+    private void changeRoute(String route, Runnable change) {
+        Host host = hosts.of(route);
+        host.compareAllCounters();
+        change.run();
+        host.reloadRoutes();
     }
 
     private void during(Duration duration, java.util.function.Consumer<Boolean> toggle) {
@@ -163,6 +190,6 @@ final class Faults {
     void end() {
         world.trace.fault("no further faults begin");
         ended = true;
-        world.disk.beforeSync(0, () -> {});
+        hosts.all().forEach(host -> host.disk.beforeSync(0, () -> {}));
     }
 }

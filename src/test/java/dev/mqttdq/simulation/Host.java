@@ -1,35 +1,77 @@
 package dev.mqttdq.simulation;
 
 import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.disk.log.SimulatedDisk;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
-/** The machine that runs the service, and restarts it whenever it ends. */
+/** A machine with its own disk and links, which restarts the service whenever it ends. */
 final class Host {
 
+    final String name;
+    final SimulatedDisk disk;
     private final World world;
     private final IntegrationFlowContext flows;
+    private final BooleanSupplier anyHang;
+    private final Map<Integer, Link> links = new TreeMap<>();
     /** Actions that block in production. They run one at a time, outside any loop. */
     private final Deque<Runnable> actions = new ArrayDeque<>();
     /** A pause lasts until the process ends. */
     private final Map<String, Long> pausedSince = new TreeMap<>();
 
-    /** For each route that was renamed, removed or disabled: whether that has been applied. */
-    private final Map<String, Boolean> changes = new TreeMap<>();
-
     private SimulatedService service;
     private long storageHangsUntil;
     private boolean routesChanged;
+    /** From the clean-up after a process until the start of the next. */
+    private boolean down;
 
-    Host(World world, IntegrationFlowContext flows) {
+    private boolean bootDue;
+
+    /** @param anyHang whether the disk of any host {@linkplain #isRecoveringFromHang has hung recently} */
+    Host(String name, World world, IntegrationFlowContext flows, BooleanSupplier anyHang) throws IOException {
+        this.name = name;
         this.world = world;
         this.flows = flows;
+        this.anyHang = anyHang;
+        disk = new SimulatedDisk(
+                world.scenario.dataDir(name),
+                Files.createDirectories(world.directory.resolve("links-" + name)),
+                world.random);
+        disk.limitFiles(world.sizes.segmentBytes(), world.sizes.sharedJournalBytes());
+        disk.observe(event -> world.ledger.reach.occurred(Reach.Event.valueOf(event.name())));
+        disk.duringSharedFsync(() -> service.platform.interleaveTurn());
+        Link.Server local = name.equals(Scenario.LISTENER) ? new RelayBroker() : world.local;
+        links.put(Scenario.LOCAL_PORT, new Link(world.scheduler, local, Duration.ofMillis(1)));
+        links.put(Scenario.REMOTE_PORT, new Link(world.scheduler, world.remote, world.latency));
+        links.put(Scenario.FALLBACK_PORT, new Link(world.scheduler, world.remote, world.latency));
         boot();
+    }
+
+    boolean isMain() {
+        return name.equals(Scenario.MAIN_HOST);
+    }
+
+    Link link(int port) {
+        return links.get(port);
+    }
+
+    Collection<Link> links() {
+        return links.values();
+    }
+
+    private List<String> routes() {
+        return world.scenario.routes().stream()
+                .filter(route -> world.scenario.hostOf(route).equals(name))
+                .toList();
     }
 
     SimulatedService service() {
@@ -37,13 +79,15 @@ final class Host {
     }
 
     private void boot() {
-        SimulatedService started = new SimulatedService(world, flows, () -> routesChanged);
+        SimulatedService started = new SimulatedService(world, this, flows, () -> routesChanged);
         service = started;
         started.platform.hangStorageUntil(storageHangsUntil);
         // A hung volume delays the stop. What is sent meanwhile was read before the log was fenced.
-        world.ledger.processStarted(() -> started.ownership.mayPublish() || isRecoveringFromHang());
+        world.ledger.processStarted(name, () -> started.ownership.mayPublish() || anyHang.getAsBoolean());
+        down = false;
+        bootDue = false;
         pausedSince.clear();
-        changes.clear();
+
         actions.clear();
         actions.add(() -> {
             try {
@@ -55,75 +99,83 @@ final class Host {
         });
     }
 
-    private boolean isRecoveringFromHang() {
+    boolean isRecoveringFromHang() {
         return storageHangsUntil > 0
                 && world.scheduler.nanoTime()
                         < storageHangsUntil + Duration.ofSeconds(30).toNanos();
     }
 
-    void runFor(Duration limit) {
-        Scheduler scheduler = world.scheduler;
-        long end = scheduler.nanoTime() + limit.toNanos();
-        while (scheduler.nanoTime() < end) {
-            scheduler.runUntil(
-                    () -> !actions.isEmpty() || !service.platform.isAlive(),
-                    Duration.ofNanos(end - scheduler.nanoTime()));
-            if (!service.platform.isAlive()) {
-                reboot();
-            } else if (!actions.isEmpty()) {
-                try {
-                    actions.remove().run();
-                } catch (SimulatedPlatform.ProcessEnded e) {
-                    world.trace.add("the process ended during an operator action");
-                }
+    boolean hasWork() {
+        return down ? bootDue : !actions.isEmpty() || !service.platform.isAlive();
+    }
+
+    /** Takes the next step, if there is one. May block. */
+    void work() {
+        if (!hasWork()) {
+            return;
+        }
+        if (down) {
+            world.trace.fault(name + ": the service starts");
+            boot();
+        } else if (!service.platform.isAlive()) {
+            service.cleanUp();
+            disk.reboot();
+            down = true;
+            world.scheduler.after(Duration.ofMillis(world.random.nextInt(10_000)), () -> bootDue = true);
+        } else {
+            try {
+                actions.remove().run();
+            } catch (SimulatedPlatform.ProcessEnded e) {
+                world.trace.add("the process ended during an operator action");
             }
         }
     }
 
-    private void reboot() {
-        service.cleanUp();
-        world.disk.reboot();
-        world.scheduler.runUntil(() -> false, Duration.ofMillis(world.random.nextInt(10_000)));
-        world.trace.fault("the service starts");
-        boot();
-    }
-
     void kill() {
         end("the process ends", () -> {
-            world.disk.endProcess();
-            world.ledger.processKilled();
-            world.links().forEach(Link::cut);
+            disk.endProcess();
+            world.ledger.processKilled(name);
+            links().forEach(Link::cut);
         });
     }
 
     void failPower() {
         end("the power fails", () -> {
-            world.disk.failPower();
-            world.ledger.powerFailed();
-            world.links().forEach(Link::abandon);
+            disk.failPower();
+            world.ledger.powerFailed(name);
+            links().forEach(Link::abandon);
         });
     }
 
-    private void compareAllCounters() {
-        world.scenario
-                .routes()
-                .forEach(route -> service.status(route).ifPresent(status -> compareCounters(route, status)));
+    void compareAllCounters() {
+        Map<String, SimulatedService.Status> statuses = service.statuses();
+        for (String route : routes()) {
+            SimulatedService.Status status = statuses.get(world.scenario.nameOf(route));
+            if (status != null) {
+                compareCounters(route, status);
+            }
+        }
     }
 
     private void end(String event, Runnable effects) {
         if (service.platform.isAlive()) {
-            world.trace.fault(event);
+            world.trace.fault(name + ": " + event);
             compareAllCounters();
             service.platform.close();
-            world.consumers.connect(null);
+            if (isMain()) {
+                world.consumers.connect(null);
+            }
+            if (routes().stream().anyMatch(route -> world.scenario.route(route).batched())) {
+                world.ledger.reach.occurred(Reach.Event.SENDER_CRASH);
+            } else if (Scenario.isReceiver(name)) {
+                world.ledger.reach.occurred(Reach.Event.RECEIVER_CRASH);
+            }
             effects.run();
         }
     }
 
     void restart() {
         actions.add(() -> {
-            compareAllCounters();
-            world.scenario.routes().forEach(route -> changes.put(route, false));
             service.stop();
             kill();
         });
@@ -139,33 +191,18 @@ final class Host {
         actions.add(() -> service.reload());
     }
 
-    /** Also for a bridge or queue that is renamed, removed or disabled. That restarts its counters and may leave a session to end. */
-    void reloadRoute(String route) {
+    /** Also for a bridge or queue that is renamed, removed or disabled, which may leave a session to end. */
+    void reloadRoutes() {
         routesChanged = true;
         pausedSince.clear();
-        changes.put(route, false);
-        actions.add(() -> {
-            service.reload();
-            changes.put(route, true);
-        });
+        reload();
     }
 
     void compareCounters(String route, SimulatedService.Status status) {
-        Counters counters = world.ledger.counters(route);
-        if (isChanging(route)) {
-            counters.restart();
-        } else {
-            counters.compare(status).ifPresent(wrong -> world.ledger.require(false, "%s %s", route, wrong));
-        }
-    }
-
-    /** Whether the counters of this route have restarted since the last call, or are about to. */
-    private boolean isChanging(String route) {
-        Boolean applied = changes.get(route);
-        if (Boolean.TRUE.equals(applied) && !world.ledger.isStorageImpaired()) {
-            changes.remove(route);
-        }
-        return applied != null;
+        world.ledger
+                .counters(route)
+                .compare(status)
+                .ifPresent(wrong -> world.ledger.require(false, "%s %s", route, wrong));
     }
 
     /** Replays what the bridge has delivered in this last period. */

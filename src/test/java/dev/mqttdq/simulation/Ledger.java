@@ -49,6 +49,7 @@ final class Ledger {
     private final Map<String, Message> lastDelivered = new HashMap<>();
     private final Map<String, Message> lastRetained = new HashMap<>();
     private final Map<String, Message> newestWritten = new HashMap<>();
+    private final Map<String, Message> newestStored = new HashMap<>();
     private final Map<String, Long> lastExplained = new HashMap<>();
     /** Bridges that were disabled and have not subscribed again yet. */
     private final Set<String> purging = new HashSet<>();
@@ -56,7 +57,10 @@ final class Ledger {
     /** Topics with a replay, of which only the retained value has to be current. */
     private final Set<String> replayed = new HashSet<>();
 
-    private BooleanSupplier mayPublish = () -> true;
+    /** By host. */
+    private final Map<String, BooleanSupplier> leases = new HashMap<>();
+
+    private final Map<String, Receptions> receptions = new HashMap<>();
 
     Ledger(Scheduler scheduler, Trace trace, Function<String, Route> routes) {
         this.scheduler = scheduler;
@@ -99,10 +103,21 @@ final class Ledger {
         return counters.computeIfAbsent(route, any -> new Counters(reach));
     }
 
-    void processStarted(BooleanSupplier holdsLease) {
-        mayPublish = holdsLease;
-        counters.values().forEach(Counters::restart);
-        counters.clear();
+    Receptions receptions(String host) {
+        return receptions.computeIfAbsent(host, any -> new Receptions(reach));
+    }
+
+    void processStarted(String host, BooleanSupplier holdsLease) {
+        leases.put(host, holdsLease);
+        for (String route : List.copyOf(counters.keySet())) {
+            if (routes.apply(route).host().equals(host)) {
+                counters.remove(route).end();
+            }
+        }
+    }
+
+    void runEnded() {
+        counters.values().forEach(Counters::end);
     }
 
     void sentBySource(Message message, boolean redelivery) {
@@ -122,7 +137,15 @@ final class Ledger {
 
     /** The broker has received it from the service, whatever it does with it. */
     void published(Message message) {
-        require(mayPublish.getAsBoolean(), "%s was published without a lease", message);
+        requireLease(routes.apply(message.route).lastHost(), message);
+    }
+
+    void publishedInBatch(Message message) {
+        requireLease(routes.apply(message.route).host(), message);
+    }
+
+    private void requireLease(String host, Message message) {
+        require(leases.getOrDefault(host, () -> true).getAsBoolean(), "%s was published without a lease", message);
     }
 
     void rejected(Message message) {
@@ -164,8 +187,10 @@ final class Ledger {
     /** Later batches may pass this one, unless receipts keep the order. */
     void batchReordered(Message batch) {
         if (!routes.apply(batch.route).receipts()) {
-            batch.contents.forEach(
-                    message -> ordering.mayBeLate(message, "its batch was delayed, and had no receipts"));
+            for (Message message : batch.contents) {
+                message.inDelayedBatch = true;
+                ordering.mayBeLate(message, "its batch was delayed, and had no receipts");
+            }
         }
     }
 
@@ -179,14 +204,16 @@ final class Ledger {
     void received(Message message) {
         trace.add("the receiver stored " + message);
         message.receptions++;
-        message.receivedAt = scheduler.nanoTime();
-        message.positionInDoubt |= faults.within(Duration.ZERO, Fault::failsWrites);
-        if (message.positionInDoubt) {
-            reach.exempt(Invariant.RECEIVED_ONCE, "a disk fault or torn write may have lost its position");
-        } else {
-            reach.checked(Invariant.RECEIVED_ONCE);
-            require(message.receptions <= message.writes, "the receiver stored %s twice", message);
-        }
+        require(
+                receptions(routes.apply(message.route).lastHost()).stored(message),
+                "the receiver stored %s twice",
+                message);
+    }
+
+    void receivedByListener(Message message) {
+        trace.add("the listener stored " + message);
+        reach.occurred(Event.STORED_BY_LISTENER);
+        require(receptions(Scenario.LISTENER).stored(message), "the listener stored %s twice", message);
     }
 
     void settledByReceiver(Message message) {
@@ -233,8 +260,25 @@ final class Ledger {
         trace.add(owner + " stored " + message);
         require(owner.startsWith(message.route), "%s stored %s of another route", owner, message);
         message.stored = true;
+        newestStored.merge(message.topic, message, (one, other) -> one.id > other.id ? one : other);
         message.guaranteed = true;
         counters(message.route).stored();
+    }
+
+    /** @param log its state after an append */
+    void queueGrew(PartitionLog log) {
+        if (log.totals().messages() > routes.apply(Scenario.QUEUE).maxMessages()) {
+            messages.stream()
+                    .filter(message -> message.route.equals(Scenario.QUEUE) && message.stored)
+                    .forEach(message -> message.overLimit |= message.isPending());
+        }
+    }
+
+    /** A message that the limit has evicted stays in the log until its dead letter is stored, so a restart brings it back. */
+    void queueOpened() {
+        messages.stream()
+                .filter(message -> message.overLimit && message.isPending() && ordering.isOvertaken(message))
+                .forEach(message -> ordering.mayBeLate(message, "a restart undid its eviction"));
     }
 
     void replayed(Message message) {
@@ -256,6 +300,7 @@ final class Ledger {
                         && message.completedAt > Math.max(known, now - period.toNanos()) + SYNCED.toNanos()
                         && message.completedAt < now - SYNCED.toNanos()
                         && message.excuse == null
+                        && !message.mayLackCopy
                         && !duplicates.maySettlementBeUndone(message))
                 .toList();
     }
@@ -295,7 +340,9 @@ final class Ledger {
         trace.add(message.route + " settled " + message);
         Route route = routes.apply(message.route);
         counters(message.route).settled(message);
-        if (!route.batched()) {
+        if (route.batched()) {
+            message.mayLackCopy |= mayLoseWrites(route.host());
+        } else {
             recordSettlement(message);
         }
         boolean delivered = message.isPassedOn();
@@ -318,9 +365,7 @@ final class Ledger {
     private void requireCauseOfDrop(Message message, Route route, PartitionLog log) {
         boolean replaceable = route.keepsLatest() || isRepeated(message);
         Message newest = newestWritten.get(message.topic);
-        if (replaceable && newest.id > message.id) {
-            // Whatever its QoS, the value that replaces another must arrive.
-            newest.guaranteed = true;
+        if (replaceable && newestStored.getOrDefault(message.topic, message).id > message.id) {
             dropped(message, Event.REPLACED);
         } else if (isTooOld(message, route)) {
             dropped(message, Event.TOO_OLD);
@@ -328,6 +373,10 @@ final class Ledger {
             dropped(message, Event.OVERFLOW);
         } else if (!route.keepsDeadLetters() && hasFailed(message, route)) {
             dropped(message, Event.GIVEN_UP);
+        } else if (replaceable && newest.id > message.id) {
+            // Recovery has found an interrupted append. Whatever its QoS, the value that replaces another must arrive.
+            newest.guaranteed = true;
+            dropped(message, Event.REPLACED);
         } else {
             // A second copy may replace the first, and a redelivery a newer message that the source will resend too.
             // The message
@@ -346,18 +395,41 @@ final class Ledger {
 
     private void recordSettlement(Message message) {
         duplicates.settled(message);
-        if (isStorageImpaired() || faults.within(Duration.ZERO, Fault.LEASE_LOSS::equals)) {
+        if (mayLoseWrites(routes.apply(message.route).lastHost())) {
             duplicates.settlementMayBeUndone(message);
         }
     }
 
-    boolean isStorageImpaired() {
-        return faults.within(STORAGE_RECOVERY, Fault::affectsStorage);
+    private boolean mayLoseWrites(String host) {
+        return isStorageImpaired(host) || faults.within(Duration.ZERO, host, Fault.LEASE_LOSS::equals);
     }
 
-    /** A log was closed without a checkpoint for these settlements. */
-    void settlementsUnrecorded(List<Message> unrecorded) {
-        unrecorded.forEach(duplicates::settlementMayBeUndone);
+    boolean isStorageImpaired(String host) {
+        return faults.within(STORAGE_RECOVERY, host, Fault::affectsStorage);
+    }
+
+    /** A bridge has stopped, so it no longer waits for acknowledgements. A shared connection outlasts that. */
+    void bridgeStopped(String host, String name) {
+        for (Message message : messages) {
+            if (isDeliveredBy(host, message) && (name.startsWith(message.route) || Scenario.isReceiver(name))) {
+                duplicates.abandonDeliveries(message);
+            }
+        }
+    }
+
+    /** No checkpoint will record these settlements. */
+    void settlementsUnrecorded(String host, List<Message> unrecorded) {
+        for (Message message : unrecorded) {
+            if (isDeliveredBy(host, message)) {
+                duplicates.settlementMayBeUndone(message);
+            } else {
+                message.mayLackCopy = true;
+            }
+        }
+    }
+
+    private boolean isDeliveredBy(String host, Message message) {
+        return routes.apply(message.route).lastHost().equals(host);
     }
 
     private boolean isRepeated(Message message) {
@@ -388,33 +460,41 @@ final class Ledger {
         message.deliveries++;
     }
 
-    /** The disk begins to fail or hang, so what was settled or received just before may never become durable. */
-    void storageFails() {
-        duplicates.recentSettlementsMayBeUndone(this::timeToSync);
-        doubtRecentPositions();
+    /** The disk begins to fail or hang, or the log is fenced, so what was settled just before may never become durable. */
+    void writesFail(String host) {
+        recentWritesMayBeLost(host, this::timeToSync);
     }
 
-    /** A fenced log refuses the checkpoint that would have fsynced the last settlements. */
-    void leaseLost() {
-        duplicates.recentSettlementsMayBeUndone(this::timeToSync);
+    void processKilled(String host) {
+        recentWritesMayBeLost(host, message -> WRITTEN);
     }
 
-    void processKilled() {
-        duplicates.recentSettlementsMayBeUndone(message -> WRITTEN);
+    /** A sender that loses a settlement repeats its batch, but that is no cause for a duplicate behind the receiver. */
+    private void recentWritesMayBeLost(String host, Function<Message, Duration> window) {
+        duplicates.recentSettlementsMayBeUndone(message -> isDeliveredBy(host, message), window);
+        for (Message message : messages) {
+            Route route = routes.apply(message.route);
+            message.mayLackCopy |= route.batched()
+                    && route.host().equals(host)
+                    && message.completedAt > 0
+                    && message.completedAt
+                            >= scheduler.nanoTime() - window.apply(message).toNanos();
+        }
     }
 
     /**
      * A torn write may keep the later of two unacknowledged messages, ahead of the redelivery of the earlier one. With
      * {@code queue.sync = os}, whatever was stored may be lost.
      */
-    void powerFailed() {
-        duplicates.recentSettlementsMayBeUndone(this::timeToSync);
-        doubtRecentPositions();
+    void powerFailed(String host) {
+        writesFail(host);
         for (Message message : messages) {
-            if ((message.written && !message.stored) || (message.receiverWrites > 0 && message.receptions == 0)) {
+            boolean storedHere = routes.apply(message.route).host().equals(host);
+            if ((storedHere && message.written && !message.stored)
+                    || (isDeliveredBy(host, message) && message.receiverWrites > 0 && message.receptions == 0)) {
                 ordering.mayBeLate(message, "a power failure tore its write");
             }
-            if (message.stored && !routes.apply(message.route).fsync()) {
+            if (storedHere && message.stored && !routes.apply(message.route).fsync()) {
                 duplicates.settlementMayBeUndone(message);
                 message.mayBeLostFromLog = true;
                 if (message.deliveries == 0) {
@@ -428,13 +508,6 @@ final class Ledger {
         Route route = routes.apply(message.route);
         return SYNCED.plus(
                 (route.batched() ? Scenario.RECEIVER_COMMIT_INTERVAL : route.commitInterval()).multipliedBy(2));
-    }
-
-    private void doubtRecentPositions() {
-        for (Message message : messages) {
-            message.positionInDoubt |=
-                    message.receptions > 0 && message.receivedAt >= scheduler.nanoTime() - SYNCED.toNanos();
-        }
     }
 
     /** The route makes progress, or there is a visible reason why it does not. */
@@ -464,7 +537,8 @@ final class Ledger {
                 && !current.mayBeLostFromLog
                 && routes.apply(current.route).ordered()
                 && !current.equals(last)
-                && !ordering.isExempt(last);
+                && !ordering.isExempt(last)
+                && (last == null || !last.inDelayedBatch);
     }
 
     int size() {

@@ -59,13 +59,16 @@ final class Message {
 
     int receptions;
 
-    /** A fault may have kept the receiver from recording its position. */
-    boolean positionInDoubt;
+    /** A crash or a disk fault of a batching sender may have kept it from the messages for a replay. */
+    boolean mayLackCopy;
+    /** Its queue has exceeded the limit while it waited there. */
+    boolean overLimit;
+    /** A copy of it was in a batch without receipts that later ones may have passed. */
+    boolean inDelayedBatch;
 
     /** With queue.sync = os, older messages may be delivered again without it. */
     boolean mayBeLostFromLog;
 
-    long receivedAt;
     /** When it was first settled after a delivery; 0 until then. */
     long completedAt;
 
@@ -93,10 +96,10 @@ final class Message {
         contents = null;
     }
 
-    /** A batch or a receipt. */
+    /** A batch or a receipt. The second level of its topic names the sender. */
     Message(String topic, int qos, byte[] payload, List<Message> contents) {
         id = -1;
-        route = Scenario.SENDER;
+        route = topic.split("/", -1)[1];
         this.topic = topic;
         this.qos = qos;
         this.payload = payload;

@@ -226,7 +226,7 @@ final class ModelConnection implements Link.Endpoint {
     private void publishBatch(Message batch, int id) {
         broker.trace.add(name + " receives PUBLISH " + id + ": " + batch);
         batch.contents.forEach(broker.ledger::sent);
-        batch.contents.forEach(broker.ledger::published);
+        batch.contents.forEach(broker.ledger::publishedInBatch);
         checkRate();
         boolean tooLarge = !Receipt.isTopic(batch.topic) && batch.payload().length > broker.batches.maxBytes;
         if (tooLarge && (!v5 || broker.batches.maxBytes % 2 == 0)) {

@@ -16,6 +16,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Reports each append and settlement of one process to the {@link Ledger}. Like Kafka, it fences a log whose lease is lost. */
 final class ObservedLogs implements LogStore {
@@ -23,27 +25,46 @@ final class ObservedLogs implements LogStore {
     private static final Set<String> FENCED = Set.of("append", "checkpoint", "read");
 
     private final LogStore logs;
+    private final String host;
+    private final Function<String, @Nullable Object> units;
     private final Ledger ledger;
     private final Trace trace;
     private final BooleanSupplier alive;
     private final SimulatedOwnership ownership;
     private final List<PartitionLog> open = new ArrayList<>();
 
-    /** @param sinceCheckpoint the messages that were settled after the last checkpoint */
+    /**
+     * @param unit the bridge or queue that counts its settlements
+     * @param sinceCheckpoint the messages that were settled after the last checkpoint
+     */
     private record Observed(
             PartitionLog log,
             String owner,
+            @Nullable Object unit,
             boolean deadLetters,
             SimulatedOwnership.Term term,
             List<Message> sinceCheckpoint) {
+
+        boolean isQueue() {
+            return owner.equals(Scenario.QUEUE) && !deadLetters;
+        }
 
         boolean isReceiver() {
             return owner.startsWith(Scenario.RECEIVER);
         }
     }
 
-    ObservedLogs(LogStore logs, Ledger ledger, Trace trace, BooleanSupplier alive, SimulatedOwnership ownership) {
+    ObservedLogs(
+            LogStore logs,
+            String host,
+            Function<String, @Nullable Object> units,
+            Ledger ledger,
+            Trace trace,
+            BooleanSupplier alive,
+            SimulatedOwnership ownership) {
         this.logs = logs;
+        this.host = host;
+        this.units = units;
         this.ledger = ledger;
         this.trace = trace;
         this.alive = alive;
@@ -52,18 +73,24 @@ final class ObservedLogs implements LogStore {
 
     @Override
     public PartitionLog open(LogId id, PartitionSettings settings, Executor executor) {
-        PartitionLog log = logs.open(id, settings, executor);
+        PartitionLog log;
+        try {
+            log = logs.open(id, settings, executor);
+        } catch (StorageException e) {
+            ledger.receptions(host).openFailed();
+            throw e;
+        }
         open.add(log);
         if (id.location().endsWith("delivered")) {
             return log;
         }
         String parent = Path.of(id.location()).getParent().getFileName().toString();
+        String owner = parent.equals("message_queues") ? Scenario.QUEUE : parent;
         Observed observed = new Observed(
-                log,
-                parent.equals("message_queues") ? Scenario.QUEUE : parent,
-                id.location().endsWith("dead"),
-                ownership.term(),
-                new ArrayList<>());
+                log, owner, units.apply(owner), id.location().endsWith("dead"), ownership.term(), new ArrayList<>());
+        if (observed.isQueue()) {
+            ledger.queueOpened();
+        }
         return (PartitionLog) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {PartitionLog.class},
@@ -79,6 +106,9 @@ final class ObservedLogs implements LogStore {
             }
             return CompletableFuture.failedFuture(observed.term.refusal());
         }
+        if (host.equals(Scenario.LISTENER)) {
+            return callAtListener(observed, method, arguments);
+        }
         if (name.equals("settle")
                 && !observed.deadLetters
                 && alive.getAsBoolean()
@@ -92,9 +122,15 @@ final class ObservedLogs implements LogStore {
                 ledger.settled(message, log);
             }
             observed.sinceCheckpoint.add(message);
+            if (observed.term.isLost()) {
+                ledger.settlementsUnrecorded(host, List.of(message));
+            }
         } else if (name.equals("close")) {
-            if (observed.term.isLost() || ledger.isStorageImpaired()) {
-                ledger.settlementsUnrecorded(observed.sinceCheckpoint);
+            if (observed.term.isLost() || ledger.isStorageImpaired(host)) {
+                ledger.settlementsUnrecorded(host, observed.sinceCheckpoint);
+            }
+            if (!observed.deadLetters && !observed.isQueue()) {
+                ledger.bridgeStopped(host, observed.owner);
             }
             open.remove(log);
         }
@@ -126,7 +162,7 @@ final class ObservedLogs implements LogStore {
         if (name.equals("checkpoint")) {
             if (alive.getAsBoolean() && !observed.isReceiver()) {
                 observed.sinceCheckpoint.forEach(
-                        message -> ledger.counters(message.route).recorded(message));
+                        message -> ledger.counters(message.route).recorded(observed.unit, message));
             }
             observed.sinceCheckpoint.clear();
         }
@@ -140,6 +176,28 @@ final class ObservedLogs implements LogStore {
                 } else {
                     ledger.stored(observed.owner, message);
                 }
+            }
+            if (observed.isQueue() && !appended.isEmpty()) {
+                ledger.queueGrew(log);
+            }
+        }
+        return result;
+    }
+
+    /** Nothing depends on a listener, so only its appends are checked. */
+    private Object callAtListener(Observed observed, Method method, Object[] arguments) throws Throwable {
+        if (method.getName().equals("close")) {
+            open.remove(observed.log);
+        }
+        Object result;
+        try {
+            result = method.invoke(observed.log, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        }
+        if (method.getName().equals("append") && !observed.deadLetters && alive.getAsBoolean()) {
+            for (Object append : (List<?>) arguments[0]) {
+                ledger.receivedByListener(ledger.of(((Append) append).message().payload()));
             }
         }
         return result;

@@ -36,6 +36,10 @@ final class Ordering {
         }
     }
 
+    boolean isOvertaken(Message message) {
+        return overtakenBy.containsKey(message);
+    }
+
     /** Whether it may have arrived after newer messages. */
     boolean isExempt(Message message) {
         return exemptions.containsKey(message);

@@ -18,11 +18,11 @@ final class Reach {
         /** Each first delivery on a route that keeps order. */
         IN_ORDER(0.95),
         /** Each message that the receiver of a batched link stores. */
-        RECEIVED_ONCE(0.75),
+        RECEIVED_ONCE(0.97),
         /** Each settlement that a checkpoint has recorded. */
-        COUNTED(0.9);
+        COUNTED(0.99);
 
-        /** The share that must be checked. The last two depend on a few seeds with long disk faults or many restarts. */
+        /** The share that must be checked. It leaves room for one seed in which an exemption covers most messages. */
         final double minimumShare;
 
         Invariant(double minimumShare) {
@@ -42,7 +42,21 @@ final class Reach {
         GIVEN_UP,
         FAILED_APPEND,
         COMPLETE_REPLAY,
-        LONG_PAUSE
+        LONG_PAUSE,
+        REPLAY_OF_SEVERAL_PAGES,
+        KEY_INDEX_FULL,
+        JOURNAL_WRAP,
+        SHARED_JOURNAL_WRAP,
+        SHARED_JOURNAL_SPLIT,
+        WRITE_DURING_FSYNC,
+        SEGMENT_DELETED,
+        NO_SPACE,
+        DIRECTORY_ERROR,
+        SENDER_CRASH,
+        RECEIVER_CRASH,
+        POSITIONS_FROM_KEYS,
+        SEVERAL_SENDERS_AT_ONE_RECEIVER,
+        STORED_BY_LISTENER
     }
 
     private final Map<Invariant, Long> applied = new EnumMap<>(Invariant.class);
@@ -56,6 +70,11 @@ final class Reach {
     /** The invariant applies to an event, but would not have noticed a violation. */
     void exempt(Invariant invariant, String reason) {
         checked(invariant);
+        exemptChecked(invariant, reason);
+    }
+
+    /** The same for an event that was counted as checked. */
+    void exemptChecked(Invariant invariant, String reason) {
         exemptions.computeIfAbsent(invariant, any -> new TreeMap<>()).merge(reason, 1L, Long::sum);
     }
 

@@ -35,6 +35,9 @@ final class ReplayWatch {
             world.scheduler.after(Duration.ofMillis(500), this::poll);
         } else if (now.state() == ReplayProgress.State.DONE && !expected.isEmpty()) {
             world.ledger.reach.occurred(Reach.Event.COMPLETE_REPLAY);
+            if (expected.size() > world.sizes.queues().browsedMessages()) {
+                world.ledger.reach.occurred(Reach.Event.REPLAY_OF_SEVERAL_PAGES);
+            }
             for (Message message : expected) {
                 world.ledger.require(
                         message.replays > replaysBefore.get(message)

@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.StorageSettings;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The way of some topics through the service, which is a bridge or a message queue, and the exceptions from the guarantees that its
@@ -15,7 +16,8 @@ import java.time.Duration;
  * @param maxMessages of a queue
  * @param repeatsRetained whether retained messages are forwarded again at a subscribe
  * @param ordered false for a queue with several consumers
- * @param batched whether the messages pass through a second bridge, which unpacks them
+ * @param host where its bridge or queue runs
+ * @param receiver the bridge that unpacks its batches, on a host of the same name; null if it sends none
  */
 record Route(
         boolean queue,
@@ -29,10 +31,15 @@ record Route(
         boolean limitsSize,
         boolean repeatsRetained,
         boolean ordered,
-        boolean batched,
-        boolean receipts) {
+        boolean receipts,
+        String host,
+        @Nullable String receiver) {
 
     static Route of(BridgeSettings bridge, boolean limitsSize) {
+        return of(bridge, limitsSize, Scenario.MAIN_HOST, null);
+    }
+
+    static Route of(BridgeSettings bridge, boolean limitsSize, String host, @Nullable String receiver) {
         StorageSettings queue = bridge.queue();
         return new Route(
                 false,
@@ -47,8 +54,9 @@ record Route(
                 limitsSize,
                 bridge.restoreRetained() || bridge.source().retainHandling() != 2,
                 true,
-                bridge.batch().isEnabled(),
-                bridge.batch().receipts());
+                bridge.batch().receipts(),
+                host,
+                receiver);
     }
 
     static Route of(MessageQueueSettings queue, int consumers) {
@@ -65,6 +73,16 @@ record Route(
                 false,
                 consumers == 1,
                 false,
-                false);
+                Scenario.MAIN_HOST,
+                null);
+    }
+
+    boolean batched() {
+        return receiver != null;
+    }
+
+    /** The host that delivers its messages to the destination. */
+    String lastHost() {
+        return receiver == null ? host : receiver;
     }
 }

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A random configuration that the service's own validation accepts. Each setting keeps its default half of the time. */
 final class Scenario {
@@ -29,12 +30,16 @@ final class Scenario {
     static final int MAX_PACKET_BYTES = 10_000;
     static final String QUEUE = "jobs";
 
-    /** The bridge that may send batches, and the one that then unpacks them at the remote and delivers to the local broker. */
-    static final String SENDER = "up1";
+    /** It runs the queue, and all bridges but the second sender and the receivers of batched links. */
+    static final String MAIN_HOST = "node";
 
+    /** The start of the names of bridges that unpack batches at the remote, and deliver to the local broker. */
     static final String RECEIVER = "rx";
+    /** A further receiver of the first sender's batches, which only listens. Its messages are discarded. */
+    static final String LISTENER = "tap";
+
     static final Duration RECEIVER_COMMIT_INTERVAL = Duration.ofMillis(100);
-    static final String BATCH_TOPIC = "batches/site";
+    static final String BATCH_TOPIC = "batches/";
 
     /** These are chosen once for each bridge, because they determine its {@link Route} or its data. */
     static final Map<String, List<Object>> FIXED_BRIDGE_SETTINGS = new TreeMap<>(Map.of(
@@ -83,8 +88,8 @@ final class Scenario {
             Map.entry("max_packet_size", List.of("auto", MAX_PACKET_BYTES)),
             Map.entry("fallback_servers", List.of("[\"127.0.0.1:" + FALLBACK_PORT + "\"]")),
             Map.entry("primary_retry_s", List.of(20)),
-            Map.entry("clientid", List.of("device")),
-            Map.entry("clientid_prefix", List.of("north-")),
+            Map.entry("clientid", List.of("device-HOST")),
+            Map.entry("clientid_prefix", List.of("north-HOST-")),
             Map.entry("topic_aliases", List.of(false)),
             Map.entry("proto_ver", List.of("v4", "v5")),
             Map.entry("keepalive_s", List.of(10)),
@@ -108,7 +113,7 @@ final class Scenario {
             "dead_letter_limits", List.of(true)));
 
     private final Random random;
-    private final Path dataDir;
+    private final Path directory;
     private final Map<String, String> fixed = new TreeMap<>();
     private final Map<String, String> reloadable = new TreeMap<>();
     private final Map<String, Route> routes = new TreeMap<>();
@@ -118,17 +123,27 @@ final class Scenario {
     private final int consumers;
     private final String defaults;
     private final boolean batched;
-    private final boolean receipts;
-    private String remote = "";
-    private Configuration configuration;
+    /** By sender. */
+    private final Map<String, String> receivers = new TreeMap<>();
+    /** The bridges that have a host to themselves, which is named after them. */
+    private final Set<String> separate = new TreeSet<>();
 
-    Scenario(Random random, Path dataDir) {
+    private final Map<String, Configuration> configurations = new TreeMap<>();
+    private String remote = "";
+
+    Scenario(Random random, Path directory) {
         this.random = random;
-        this.dataDir = dataDir;
+        this.directory = directory;
         defaults = random.nextBoolean() ? "v1" : "v2";
         consumers = random.nextInt(3) > 0 ? 0 : 1 + random.nextInt(2);
         batched = random.nextInt(Integer.getInteger("simulation.batchedOneIn", 4)) == 0;
-        receipts = batched && random.nextInt(3) > 0;
+
+        if (batched) {
+            receivers.put("up1", RECEIVER + 1);
+            if (random.nextBoolean()) {
+                receivers.put("up2", RECEIVER + (random.nextInt(4) == 0 ? 2 : 1));
+            }
+        }
         do {
             remote = choose(REMOTE_SETTINGS);
             remote += remote.contains("profile") ? ", profile_limits.max_publish_rate = " + PROFILE_RATE : "";
@@ -137,22 +152,29 @@ final class Scenario {
             remote += subscribers == 0 && !batched && random.nextInt(4) == 0 ? ", session_expiry_s = 0" : "";
             fixed.clear();
             reloadable.clear();
+            separate.clear();
             addBridges("up", 1 + random.nextInt(2), "remote = r");
             addBridges("down", subscribers, "source = r, remote = local");
             if (batched) {
-                addBatchedLink();
+                addBatchedLinks();
             }
             if (consumers > 0) {
                 fixed.put(QUEUE, "topic_filter = \"" + QUEUE + "/#\"" + choose(FIXED_QUEUE_SETTINGS));
                 reloadable.put(QUEUE, choose(QUEUE_SETTINGS));
             }
-        } while (!load());
+        } while (!hosts().stream().allMatch(this::load));
         boolean limitsSize = remote.contains("max_packet_size = " + MAX_PACKET_BYTES);
-        configuration
-                .bridges()
-                .forEach((name, bridge) -> routes.put(name, Route.of(bridge, limitsSize && startsAtRemote(name))));
-        routes.remove(RECEIVER);
-        configuration.queues().declared().forEach((name, queue) -> routes.put(name, Route.of(queue, consumers)));
+        for (String host : hosts()) {
+            configuration(host).bridges().forEach((name, bridge) -> {
+                if (!isReceiver(name)) {
+                    routes.put(name, Route.of(bridge, limitsSize && startsAtRemote(name), host, receivers.get(name)));
+                }
+            });
+        }
+        configuration(MAIN_HOST)
+                .queues()
+                .declared()
+                .forEach((name, queue) -> routes.put(name, Route.of(queue, consumers)));
     }
 
     private void addBridges(String direction, int count, String brokers) {
@@ -166,26 +188,55 @@ final class Scenario {
         }
     }
 
-    private void addBatchedLink() {
-        fixed.merge(
-                SENDER, ", batch.topic = \"%s\", batch.receipts = %s".formatted(BATCH_TOPIC, receipts), String::concat);
+    /** A second sender has a host of its own. It starts with the settings of the first, because few random ones are valid. */
+    private void addBatchedLinks() {
+        if (receivers.containsKey("up2")) {
+            separate.add("up2");
+            fixed.put("up2", fixed.get("up1").replace("up1", "up2"));
+            reloadable.put("up2", reloadable.get("up1"));
+        }
+        Set<String> confirming = new TreeSet<>();
+        receivers.forEach((sender, receiver) -> {
+            boolean receipts = random.nextInt(3) > 0;
+            fixed.merge(
+                    sender,
+                    ", batch.topic = \"%s\", batch.receipts = %s".formatted(BATCH_TOPIC + sender, receipts),
+                    String::concat);
+            if (receipts) {
+                confirming.add(receiver);
+            }
+            if (receipts && sender.equals("up1") && random.nextInt(4) == 0) {
+                addReceiver(LISTENER, sender, ", batch.listen_only = true, remote_qos = 1");
+            }
+        });
+        Set<String> names = new TreeSet<>(receivers.values());
+        for (String receiver : names) {
+            // A sender with receipts needs a receiver that confirms.
+            boolean listens = !confirming.contains(receiver) && random.nextBoolean();
+            addReceiver(
+                    receiver,
+                    names.size() == 1 ? "+" : receiver.replace(RECEIVER, "up"),
+                    listens ? ", batch.listen_only = true" : "");
+        }
+    }
+
+    private void addReceiver(String name, String senders, String settings) {
+        separate.add(name);
         fixed.put(
-                RECEIVER,
-                "source = r, remote = local, unbatch = true, filter_topic = \"batches/+\", strip_prefix = \"batches/+/\", remote_topic = \"${topic}\""
+                name,
+                "source = r, remote = local, unbatch = true, filter_topic = \"%s\", strip_prefix = \"batches/+/\", remote_topic = \"${topic}\""
+                                .formatted(BATCH_TOPIC + senders)
+                        + settings
                         + (random.nextInt(3) == 0
                                 ? ", queue.commit_interval = " + RECEIVER_COMMIT_INTERVAL.toMillis() + "ms"
                                 : ""));
-        // A sender with receipts needs a receiver that confirms.
-        if (!receipts && random.nextBoolean()) {
-            fixed.merge(RECEIVER, ", batch.listen_only = true", String::concat);
-        }
-        reloadable.put(RECEIVER, chooseFor(RECEIVER));
+        reloadable.put(name, chooseFor(name));
     }
 
     /** The ledger follows a message through one set of exceptions, which are the sender's. */
     private String chooseFor(String route) {
         Map<String, List<Object>> settings = new TreeMap<>(route.equals(QUEUE) ? QUEUE_SETTINGS : BRIDGE_SETTINGS);
-        if (route.equals(RECEIVER)) {
+        if (isReceiver(route)) {
             settings.keySet().removeAll(Set.of("site", "queue.store_qos0", "queue.keep_delivered"));
             // It cannot tell a replayed message from a new one, so it would retain old values.
             settings.put("remote_retain", List.of(false));
@@ -204,14 +255,17 @@ final class Scenario {
     }
 
     /** Returns false if the settings are invalid. */
-    private boolean load() {
+    private boolean load(String host) {
         try {
+            Path dataDir = Files.createDirectories(dataDir(host));
             // Otherwise it would be random.
-            Files.writeString(dataDir.resolve("site-id"), "0a1b2c3d");
-            configuration = ConfigurationSources.hocon(toString())
-                    .property("mqtt-dq.data-dir", dataDir.toString())
-                    .property("mqtt-dq.node-name", "node")
-                    .load();
+            Files.writeString(dataDir.resolve("site-id"), "%08x".formatted(host.hashCode()));
+            configurations.put(
+                    host,
+                    ConfigurationSources.hocon(settings(host))
+                            .property("mqtt-dq.data-dir", dataDir.toString())
+                            .property("mqtt-dq.node-name", host)
+                            .load());
             return true;
         } catch (InvalidConfigurationException e) {
             return false;
@@ -228,7 +282,7 @@ final class Scenario {
 
         do {
             reloadable.put(route, chooseFor(route));
-        } while (!load());
+        } while (!load(hostOf(route)));
     }
 
     boolean isBatched() {
@@ -254,7 +308,7 @@ final class Scenario {
         } else {
             routesInState.remove(route);
         }
-        if (!load()) {
+        if (!load(hostOf(route))) {
             throw new AssertionError("the changed configuration is invalid");
         }
     }
@@ -272,8 +326,32 @@ final class Scenario {
         return route.startsWith("down");
     }
 
-    Configuration configuration() {
-        return configuration;
+    static boolean isReceiver(String bridge) {
+        return bridge.startsWith(RECEIVER) || bridge.startsWith(LISTENER);
+    }
+
+    /** The main host is the first. */
+    List<String> hosts() {
+        return Stream.concat(Stream.of(MAIN_HOST), separate.stream()).toList();
+    }
+
+    /** @param route or a receiver */
+    String hostOf(String route) {
+        return separate.contains(route) ? route : MAIN_HOST;
+    }
+
+    List<String> bridgesOn(String host) {
+        return fixed.keySet().stream()
+                .filter(route -> !route.equals(QUEUE) && hostOf(route).equals(host))
+                .toList();
+    }
+
+    Path dataDir(String host) {
+        return directory.resolve(host);
+    }
+
+    Configuration configuration(String host) {
+        return configurations.get(host);
     }
 
     List<String> routes() {
@@ -300,14 +378,21 @@ final class Scenario {
                         disabled.contains(route) ? ", enable = false" : "");
     }
 
-    @Override
-    public String toString() {
+    private String settings(String host) {
         return "defaults = " + defaults
                 + "\nlocal.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
-                        .formatted(LOCAL_PORT, REMOTE_PORT, remote)
+                        .formatted(LOCAL_PORT, REMOTE_PORT, remote.replace("HOST", host))
                 + fixed.keySet().stream()
-                        .filter(route -> !removed.contains(route))
+                        .filter(route ->
+                                !removed.contains(route) && hostOf(route).equals(host))
                         .map(this::section)
                         .collect(Collectors.joining());
+    }
+
+    @Override
+    public String toString() {
+        return hosts().stream()
+                .map(host -> "# Host " + host + "\n" + settings(host))
+                .collect(Collectors.joining());
     }
 }

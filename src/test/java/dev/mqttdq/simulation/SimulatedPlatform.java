@@ -8,7 +8,9 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +41,9 @@ final class SimulatedPlatform implements Platform, StoreExecutor, Waiter {
     private final SimulatedLoop store;
     private final SimulatedLoop blocking;
     private final int maxStoreDelayMicros;
+    /** The turns of partitions that have not begun, oldest first. */
+    private final Deque<Runnable> turns = new ArrayDeque<>();
+
     private boolean alive = true;
 
     SimulatedPlatform(Scheduler scheduler, Random random, IntFunction<Link> linkByPort) {
@@ -149,7 +154,20 @@ final class SimulatedPlatform implements Platform, StoreExecutor, Waiter {
     /** Files take no virtual time, so the delay stands in for their latency. */
     @Override
     public void execute(Runnable turn) {
-        store.schedule(() -> store.execute(turn), 1 + random.nextInt(maxStoreDelayMicros), TimeUnit.MICROSECONDS);
+        turns.add(turn);
+        Runnable due = () -> {
+            if (turns.remove(turn)) {
+                turn.run();
+            }
+        };
+        store.schedule(() -> store.execute(due), 1 + random.nextInt(maxStoreDelayMicros), TimeUnit.MICROSECONDS);
+    }
+
+    /** Lets the partition that has waited longest take its turn in the middle of the current one. */
+    void interleaveTurn() {
+        if (alive && !turns.isEmpty()) {
+            turns.remove().run();
+        }
     }
 
     @Override

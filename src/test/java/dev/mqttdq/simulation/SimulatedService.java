@@ -8,6 +8,8 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.Network;
@@ -27,7 +29,9 @@ import dev.mqttdq.store.partition.PartitionQueues;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -35,12 +39,15 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
+import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
+import org.springframework.integration.endpoint.MessageProducerSupport;
 
 /** One process of the service, from its start to its end: the production managers, store and MQTT client on simulated resources. */
 final class SimulatedService implements ActiveConfiguration {
 
-    private record LeasedEngine(Engine disk, LogStore logs, Ownership ownership) implements Engine {
+    private record LeasedEngine(Engine disk, LogStore logs, Catalog catalog, Ownership ownership) implements Engine {
 
         @Override
         public BridgeLogs bridgeLogs() {
@@ -56,18 +63,15 @@ final class SimulatedService implements ActiveConfiguration {
         public LogId deadLetterLog(String queueId) {
             return disk.deadLetterLog(queueId);
         }
-
-        @Override
-        public Catalog catalog() {
-            return disk.catalog();
-        }
     }
 
     /**
+     * @param unit the object that has the counters
      * @param ok whether it reports no problem
      * @param unsettledDrops the part of the dropped messages that has left the log without a settlement
      */
     record Status(
+            Object unit,
             boolean ok,
             boolean subscribed,
             long published,
@@ -75,11 +79,51 @@ final class SimulatedService implements ActiveConfiguration {
             long unsettledDrops,
             long backlog,
             long heldInMemory,
-            String text) {}
+            String text) {
+
+        /** @param receiver null if it is not running */
+        Status with(@Nullable Status receiver) {
+            return new Status(
+                    unit,
+                    ok && receiver != null && receiver.ok,
+                    subscribed,
+                    published,
+                    dropped,
+                    unsettledDrops,
+                    backlog,
+                    heldInMemory,
+                    text + "; " + (receiver == null ? "no receiver" : receiver.text));
+        }
+    }
+
+    /** The hosts share one context, so the ID of a flow names its host. */
+    private final class HostFlows extends Flows {
+
+        HostFlows() {
+            super(flows);
+        }
+
+        @Override
+        public synchronized IntegrationFlowRegistration inbound(
+                String name, MessageProducerSupport adapter, List<PartitionChannel> channels) {
+            return super.inbound(flowPrefix() + name, adapter, channels);
+        }
+
+        @Override
+        public synchronized IntegrationFlowRegistration outbound(String name, IntegrationFlow flow, Object channel) {
+            return super.outbound(flowPrefix() + name, flow, channel);
+        }
+
+        @Override
+        public synchronized IntegrationFlowRegistration register(String name, IntegrationFlow flow) {
+            return super.register(flowPrefix() + name, flow);
+        }
+    }
 
     final SimulatedPlatform platform;
     final SimulatedOwnership ownership;
     private final World world;
+    private final Host host;
     private final IntegrationFlowContext flows;
     private final List<ConfigurationListener> listeners = new ArrayList<>();
     private Configuration configuration;
@@ -88,33 +132,49 @@ final class SimulatedService implements ActiveConfiguration {
     private @Nullable QueueAssembly queues;
 
     /** @param endsSessions whether unused broker sessions may exist, which are ended without a lease */
-    SimulatedService(World world, IntegrationFlowContext flows, BooleanSupplier endsSessions) {
+    SimulatedService(World world, Host host, IntegrationFlowContext flows, BooleanSupplier endsSessions) {
         this.world = world;
+        this.host = host;
         this.flows = flows;
-        configuration = world.scenario.configuration();
+        configuration = world.scenario.configuration(host.name);
         ownership = new SimulatedOwnership(world.scheduler, world.random);
         platform = new SimulatedPlatform(world.scheduler, world.random, port -> {
             world.ledger.require(
                     ownership.mayConnect() || endsSessions.getAsBoolean(),
                     "the service connects without a confirmed lease");
-            return world.link(port);
+            return host.link(port);
         });
     }
 
     void start() {
         InstantSource clock = world.scheduler.clock();
         LongSupplier nanoTime = world.scheduler::nanoTime;
-        Engine disk = world.disk.engine(configuration, clock);
-        logs = new ObservedLogs(disk.logs(), world.ledger, world.trace, platform::isAlive, ownership);
-        Engine engine = new LeasedEngine(disk, logs, ownership);
-        PartitionQueues partitions = new PartitionQueues(logs, clock, nanoTime, () -> platform, Runnable::run);
+        Engine disk = host.disk.engine(configuration, clock);
+        logs = new ObservedLogs(
+                disk.logs(), host.name, this::unit, world.ledger, world.trace, platform::isAlive, ownership);
+        Engine engine = new LeasedEngine(
+                disk,
+                logs,
+                new ObservedCatalog(
+                        disk.catalog(), world.ledger.receptions(host.name), this::partitions, platform::isAlive),
+                ownership);
+        PartitionQueues partitions =
+                new PartitionQueues(logs, clock, nanoTime, () -> platform, Runnable::run, world.sizes.queues());
         Network network = new Network(platform);
-        Flows registry = new Flows(flows);
+        Flows registry = new HostFlows();
         bridges = BridgeAssembly.of(this, engine, partitions, registry, network, nanoTime, clock);
         queues = QueueAssembly.of(this, engine, partitions, registry, network, nanoTime, clock);
         queues.lifecycle().start();
         bridges.lifecycle().start();
-        world.consumers.connect(queues.subscriptions());
+        if (host.isMain()) {
+            world.consumers.connect(queues.subscriptions());
+        }
+    }
+
+    private int partitions() {
+        return configuration.bridges().values().stream()
+                .mapToInt(BridgeSettings::bufferPoolSize)
+                .sum();
     }
 
     /** Shuts down in the order of the Spring phases. */
@@ -126,7 +186,7 @@ final class SimulatedService implements ActiveConfiguration {
 
     void reload() {
         Configuration before = configuration;
-        configuration = world.scenario.configuration();
+        configuration = world.scenario.configuration(host.name);
         ConfigurationDiff diff = ConfigurationDiff.between(before, configuration);
         for (ConfigurationListener listener : listeners) {
             try {
@@ -180,58 +240,56 @@ final class SimulatedService implements ActiveConfiguration {
         world.trace.add("an operator's request fails: " + failure.getMessage());
     }
 
-    /** Empty while the route does not exist under its current name. */
-    Optional<Status> status(String route) {
-        if (!route.equals(Scenario.SENDER) || !world.scenario.isBatched()) {
-            return ownStatus(route);
-        }
-        Optional<Status> receiver = ownStatus(Scenario.RECEIVER);
-        return ownStatus(route)
-                .map(sender -> new Status(
-                        sender.ok && receiver.filter(Status::ok).isPresent(),
-                        sender.subscribed,
-                        sender.published,
-                        sender.dropped,
-                        sender.unsettledDrops,
-                        sender.backlog,
-                        sender.heldInMemory,
-                        sender.text + "; " + receiver.map(Status::text).orElse("no receiver")));
-    }
-
-    private Optional<Status> ownStatus(String route) {
+    /** Of its queue and its enabled bridges, by their current names. */
+    Map<String, Status> statuses() {
+        Map<String, Status> statuses = new HashMap<>();
         if (queues == null || !platform.isAlive()) {
-            return Optional.empty();
+            return statuses;
         }
-        String name = world.scenario.nameOf(route);
-        if (route.equals(Scenario.QUEUE)) {
-            return queues.operations()
+        if (host.isMain() && world.scenario.consumers() > 0) {
+            String name = world.scenario.nameOf(Scenario.QUEUE);
+            queues.operations()
                     .find(name)
                     .map(QueueView::stats)
-                    .map(queue -> new Status(
-                            queue.problem() == null,
-                            queue.localConnected(),
-                            queue.acked(),
-                            queue.dropped() + queue.expired() + queue.replaced(),
-                            0,
-                            queue.messages(),
-                            0,
-                            queue.toString()));
+                    .ifPresent(queue -> statuses.put(
+                            name,
+                            new Status(
+                                    unit(Scenario.QUEUE),
+                                    queue.problem() == null,
+                                    queue.localConnected(),
+                                    queue.acked(),
+                                    queue.dropped() + queue.expired() + queue.replaced(),
+                                    0,
+                                    queue.messages(),
+                                    0,
+                                    queue.toString())));
         }
-        return bridges.operations().bridges().stream()
-                .filter(bridge -> bridge.name().equals(name) && bridge.enabled())
-                .map(bridge -> new Status(
-                        bridge.status() == BridgeStatus.OK,
-                        bridge.local() == BridgeSnapshot.Local.SUBSCRIBED,
-                        bridge.counts().publish(),
-                        bridge.counts().drop(),
-                        Stream.of("purged", "corrupt")
-                                .mapToLong(
-                                        reason -> bridge.counts().dropByReason().getOrDefault(reason, 0L))
-                                .sum(),
-                        bridge.counts().enqueue() - bridge.counts().dequeue(),
-                        bridge.inflight() + bridge.backlog(),
-                        name + " " + bridge.status() + ": " + bridge.statusReason()))
-                .findFirst();
+        bridges.operations().bridges().stream()
+                .filter(BridgeSnapshot::enabled)
+                .forEach(bridge -> statuses.put(bridge.name(), status(bridge)));
+        return statuses;
+    }
+
+    /** The current bridge of this name, or the queue; null if there is none. */
+    private @Nullable Object unit(String name) {
+        return name.equals(Scenario.QUEUE)
+                ? queues.lifecycle().all().values().stream().findFirst().orElse(null)
+                : bridges.lifecycle().all().get(name);
+    }
+
+    private Status status(BridgeSnapshot bridge) {
+        return new Status(
+                unit(bridge.name()),
+                bridge.status() == BridgeStatus.OK,
+                bridge.local() == BridgeSnapshot.Local.SUBSCRIBED,
+                bridge.counts().publish(),
+                bridge.counts().drop(),
+                Stream.of("purged", "corrupt")
+                        .mapToLong(reason -> bridge.counts().dropByReason().getOrDefault(reason, 0L))
+                        .sum(),
+                bridge.counts().enqueue() - bridge.counts().dequeue(),
+                bridge.inflight() + bridge.backlog(),
+                bridge.name() + " " + bridge.status() + ": " + bridge.statusReason());
     }
 
     @Override
@@ -259,6 +317,12 @@ final class SimulatedService implements ActiveConfiguration {
         if (logs != null) {
             logs.closeAll();
         }
-        List.copyOf(flows.getRegistry().keySet()).forEach(flows::remove);
+        List.copyOf(flows.getRegistry().keySet()).stream()
+                .filter(id -> id.startsWith(flowPrefix()))
+                .forEach(flows::remove);
+    }
+
+    private String flowPrefix() {
+        return host.name + "-";
     }
 }

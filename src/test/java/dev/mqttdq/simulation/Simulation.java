@@ -39,7 +39,7 @@ final class Simulation {
     private final World world;
     private final Scheduler scheduler;
     private final Ledger ledger;
-    private final Host host;
+    private final Hosts hosts;
     private final Faults faults;
 
     Simulation(long seed, Path directory, IntegrationFlowContext flows) throws IOException {
@@ -47,8 +47,8 @@ final class Simulation {
         world = new World(seed, directory);
         scheduler = world.scheduler;
         ledger = world.ledger;
-        host = new Host(world, flows);
-        faults = new Faults(world, host);
+        hosts = new Hosts(world, flows);
+        faults = new Faults(world, hosts);
     }
 
     Reach reach() {
@@ -60,13 +60,13 @@ final class Simulation {
             try {
                 simulate();
             } finally {
-                host.shutDown();
+                hosts.all().forEach(Host::shutDown);
             }
             return new Result(world.trace.hash(), ledger.deliveredCount());
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(
-                    "Seed %d: %s%nRepeat it with: bench/simulate --seed %d%n%n%s%n%s"
-                            .formatted(seed, e.getMessage(), seed, world.scenario, world.trace),
+                    "Seed %d: %s%nRepeat it with: bench/simulate --seed %d%n%n%s%n%s%n%s"
+                            .formatted(seed, e.getMessage(), seed, world.sizes, world.scenario, world.trace),
                     e);
         }
     }
@@ -75,7 +75,7 @@ final class Simulation {
         scheduler.after(Duration.ofSeconds(8), this::publishBurst);
         scheduler.after(Duration.ofSeconds(5), faults::injectRepeatedly);
         scheduler.after(Duration.ofSeconds(5), this::checkStatus);
-        host.runFor(FAULTY_PHASE);
+        hosts.runFor(FAULTY_PHASE);
 
         faults.end();
         int published = ledger.size();
@@ -86,22 +86,21 @@ final class Simulation {
             for (String route : world.scenario.routes()) {
                 probes.computeIfAbsent(route, any -> new ArrayList<>()).add(world.publish(route, "probe", 1, 0, false));
             }
-            host.runFor(Duration.ofSeconds(10));
+            hosts.runFor(Duration.ofSeconds(10));
             drained = ledger.pending(published).isEmpty()
                     && overwritten().isEmpty()
                     && probes.values().stream().allMatch(sent -> sent.stream().anyMatch(one -> one.deliveries > 0));
         }
+        hosts.all().forEach(Host::compareAllCounters);
+        ledger.runEnded();
         if (!overwritten().isEmpty()) {
             throw new AssertionError("an older value has replaced " + overwritten() + " at the destination");
         }
         if (!drained) {
             throw new AssertionError("the backlog does not drain after the faults have ended; pending: "
                     + ledger.pending(ledger.size()).stream().limit(5).toList() + "; status: "
-                    + world.scenario.routes().stream()
-                            .map(route -> host.service()
-                                    .status(route)
-                                    .map(SimulatedService.Status::text)
-                                    .orElse(route + " is missing"))
+                    + hosts.statuses().values().stream()
+                            .map(SimulatedService.Status::text)
                             .toList());
         }
     }
@@ -137,8 +136,13 @@ final class Simulation {
     }
 
     private void checkStatus() {
+        Map<String, SimulatedService.Status> statuses = hosts.statuses();
         for (String route : world.scenario.routes()) {
-            host.service().status(route).ifPresentOrElse(status -> check(route, status), () -> ledger.explained(route));
+            if (statuses.containsKey(route)) {
+                check(route, statuses.get(route));
+            } else {
+                ledger.explained(route);
+            }
         }
         scheduler.after(Duration.ofSeconds(1), this::checkStatus);
     }
@@ -152,7 +156,11 @@ final class Simulation {
         ledger.require(status.backlog() >= 0, "%s counts a backlog of %d", route, status.backlog());
         StatusCauses.unexplained(status.text(), ledger.faults)
                 .ifPresent(cause -> ledger.require(false, "no fault explains the status %s", status.text()));
+        Host host = hosts.of(route);
         host.compareCounters(route, status);
+        if (status.text().contains("the key index is full")) {
+            ledger.reach.occurred(Reach.Event.KEY_INDEX_FULL);
+        }
         if (status.subscribed() && !world.scenario.isDisabled(route)) {
             ledger.subscribedAgain(route);
         }

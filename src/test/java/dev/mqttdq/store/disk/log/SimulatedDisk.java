@@ -5,6 +5,7 @@ import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.disk.DiskEngine;
 import dev.mqttdq.store.disk.file.DirectoryLock;
 import dev.mqttdq.store.disk.file.PartitionDirectory;
+import dev.mqttdq.store.disk.journal.SharedJournals;
 import dev.mqttdq.store.disk.layout.BridgeDirectories;
 import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.Engine;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
@@ -50,6 +52,17 @@ public final class SimulatedDisk {
         UNREADABLE
     }
 
+    /** Rare events that show in the files. */
+    public enum Event {
+        JOURNAL_WRAP,
+        SHARED_JOURNAL_WRAP,
+        SHARED_JOURNAL_SPLIT,
+        WRITE_DURING_FSYNC,
+        SEGMENT_DELETED,
+        NO_SPACE,
+        DIRECTORY_ERROR
+    }
+
     private sealed interface Node {}
 
     private static final class Inode implements Node {
@@ -62,6 +75,8 @@ public final class SimulatedDisk {
         private final BitSet dirty = new BitSet();
 
         private final BitSet unreadable = new BitSet();
+        /** Of a journal: whether the latest entries were written beyond its first page. */
+        private boolean beyondFirstPage;
 
         Inode(Path link) {
             this.link = link;
@@ -92,6 +107,10 @@ public final class SimulatedDisk {
     private boolean powerFailed;
     private int syncsUntilFailure;
     private Runnable beforeLastSync = () -> {};
+    private Consumer<Event> observer = event -> {};
+    private Runnable otherThread = () -> {};
+    private @Nullable Path syncing;
+    private DiskLogStore.Sizes sizes = DiskLogStore.Sizes.DEFAULT;
 
     /** @param scratch a directory outside the root, on the same file system */
     public SimulatedDisk(Path root, Path scratch, Random random) {
@@ -105,6 +124,7 @@ public final class SimulatedDisk {
                 if (exhausted
                         && Files.exists(file)
                         && pageAfter(position + bytes.remaining()) > pageAfter(Files.size(file))) {
+                    observer.accept(Event.NO_SPACE);
                     throw new IOException("No space left on device");
                 }
                 writtenBytes += bytes.remaining();
@@ -112,6 +132,26 @@ public final class SimulatedDisk {
                     Inode inode = inode(file);
                     inode.dirty.set(page(position), pageAfter(position + bytes.remaining()));
                     inode.unreadable.clear(page(position), pageAfter(position + bytes.remaining()));
+                    observeWrite(file, inode, position, bytes);
+                }
+            }
+
+            @Override
+            public void beforeTruncate(Path file, long size) throws IOException {
+                if (image == null && isJournal(file)) {
+                    inode(file).beyondFirstPage = false;
+                }
+            }
+
+            @Override
+            public void duringDataSync(Path file) {
+                if (image == null && syncing == null && file.endsWith(SharedJournals.FILE)) {
+                    syncing = file;
+                    try {
+                        otherThread.run();
+                    } finally {
+                        syncing = null;
+                    }
                 }
             }
 
@@ -149,6 +189,9 @@ public final class SimulatedDisk {
                 disk.requireWorking();
                 if (image == null) {
                     moved(source, target);
+                    if (target.endsWith(PartitionDirectory.JOURNAL)) {
+                        observer.accept(Event.SHARED_JOURNAL_SPLIT);
+                    }
                 }
             }
 
@@ -156,8 +199,29 @@ public final class SimulatedDisk {
             public void beforeDelete(Path path) throws IOException {
                 disk.requireWorking();
                 directories.remove(path);
+                if (path.toString().endsWith(".seg")) {
+                    observer.accept(Event.SEGMENT_DELETED);
+                }
             }
         });
+    }
+
+    private static boolean isJournal(Path file) {
+        return file.endsWith(PartitionDirectory.JOURNAL) || file.endsWith(SharedJournals.FILE);
+    }
+
+    private void observeWrite(Path file, Inode inode, long position, ByteBuffer bytes) {
+        // Zeros only allocate a page.
+        if (!isJournal(file) || bytes.remaining() < Long.BYTES || bytes.getLong(bytes.position()) == 0) {
+            return;
+        }
+        if (position == 0 && inode.beyondFirstPage) {
+            observer.accept(file.endsWith(SharedJournals.FILE) ? Event.SHARED_JOURNAL_WRAP : Event.JOURNAL_WRAP);
+        }
+        inode.beyondFirstPage = position > 0;
+        if (file.equals(syncing)) {
+            observer.accept(Event.WRITE_DURING_FSYNC);
+        }
     }
 
     private static int page(long position) {
@@ -195,7 +259,21 @@ public final class SimulatedDisk {
 
     /** For one run of the service. */
     public Engine engine(Configuration configuration, InstantSource clock) {
-        return new DiskEngine(configuration, new DiskLogStore(clock, disk, Duration.ZERO), disk);
+        return new DiskEngine(configuration, new DiskLogStore(clock, disk, Duration.ZERO, sizes), disk);
+    }
+
+    /** Applies to the next {@link #engine}. */
+    public void limitFiles(long segmentBytes, long sharedJournalBytes) {
+        sizes = new DiskLogStore.Sizes(segmentBytes, sharedJournalBytes);
+    }
+
+    public void observe(Consumer<Event> events) {
+        observer = events;
+    }
+
+    /** Runs an action during each fsync of a shared journal, as another thread might. */
+    public void duringSharedFsync(Runnable action) {
+        otherThread = action;
     }
 
     Disk disk() {
@@ -243,6 +321,7 @@ public final class SimulatedDisk {
 
     private void requireWorking(Path file) throws IOException {
         if (failingDirectory != null && failingDirectory.equals(file.getParent())) {
+            observer.accept(Event.DIRECTORY_ERROR);
             throw new IOException("Input/output error");
         }
     }
