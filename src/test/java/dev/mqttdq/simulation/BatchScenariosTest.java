@@ -203,7 +203,6 @@ class BatchScenariosTest {
         });
 
         staging.stop();
-        trickle(site, "d/1", 1);
         network.run(ofMinutes(6));
         trickle(site, "d/1", 1);
         assertThat(List.of(site.bridge().status(), production.bridge().status()))

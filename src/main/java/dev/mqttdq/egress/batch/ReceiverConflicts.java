@@ -32,6 +32,9 @@ final class ReceiverConflicts {
     /** Whether the latest receiver has confirmed such a message since the last conflict. */
     private boolean latestActive;
 
+    /** The same for any earlier one. */
+    private boolean earlierActive;
+
     private @Nullable Long conflictAt;
 
     /** Returns whether the receipt shows a conflict. */
@@ -43,6 +46,7 @@ final class ReceiverConflicts {
             }
             latest = receiver;
             latestActive = false;
+            earlierActive = false;
             sentBefore.clear();
             cursors.forEach(
                     cursor -> sentBefore.put(Objects.requireNonNullElse(cursor.stream(), ""), cursor.highestSent()));
@@ -54,10 +58,12 @@ final class ReceiverConflicts {
         // After the sender restarts, a late receipt can be the first of its receiver, which is then the latest but
         // stays silent.
         latestActive |= receiver == latest;
-        if (receiver == latest || !latestActive) {
+        earlierActive |= receiver != latest;
+        if (!latestActive || !earlierActive) {
             return false;
         }
         latestActive = false;
+        earlierActive = false;
         conflictAt = nowNanos;
         return true;
     }
