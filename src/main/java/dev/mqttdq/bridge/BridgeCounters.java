@@ -160,11 +160,6 @@ final class BridgeCounters {
         return queue.enqueue() - queue.dequeue();
     }
 
-    /** Counts those of the messages found on disk that were not counted yet. */
-    void found(long onDisk) {
-        queue.enqueued(Math.max(0, onDisk - queued()));
-    }
-
     /** The backlog stays in a directory that the bridge no longer uses. */
     void leftBehind() {
         queue.settled(Settlement.dropped(DropReason.ORPHANED), queued());

@@ -306,8 +306,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                                 log,
                                 new PartitionId(bridge + "-orphan", 0),
                                 PartitionSettings.UNLIMITED,
-                                new QueueCounters(),
-                                false);
+                                new QueueCounters());
                 context.network().platform().waiter().awaitCompletion(opening);
                 try (PartitionQueue open = StoreFutures.await(opening)) {
                     messages += open.snapshot().messages();

@@ -71,7 +71,7 @@ final class BridgePartitions {
     interface Opener {
 
         CompletableFuture<PartitionQueue> begin(
-                LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters, boolean countFound);
+                LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters);
     }
 
     /** Opens with the first dead letter. It has separate counters, because the bridge has already counted a dead letter as dropped. */
@@ -80,7 +80,7 @@ final class BridgePartitions {
                 context.engine().logs().exists(log),
                 maxBytes,
                 how -> context.partitions()
-                        .begin(log, new PartitionId(bridge + "-dead", 0), how, new QueueCounters(), false));
+                        .begin(log, new PartitionId(bridge + "-dead", 0), how, new QueueCounters()));
     }
 
     private static PartitionSettings partitionSettings(BridgeSettings settings) {
@@ -108,9 +108,7 @@ final class BridgePartitions {
                         settings.name(), layout.deadLetters(), settings.queue().deadLetterBytes(), context));
         List<List<LogId>> generations = new ArrayList<>(layout.earlier());
         generations.add(0, layout.current());
-        // A partition counts its own backlog if the counters know of none, because a failing disk may let it open much
-        // later.
-        boolean countFound = counters.enqueue() == counters.dequeue();
+        counters.reopening();
         Map<LogId, CompletableFuture<PartitionQueue>> opening = new HashMap<>();
         for (LogId log : generations.stream().flatMap(List::stream).toList()) {
             try {
@@ -120,8 +118,7 @@ final class BridgePartitions {
                                 log,
                                 new PartitionId(settings.name(), opening.size()),
                                 partitionSettings(settings),
-                                counters,
-                                countFound));
+                                counters));
             } catch (RuntimeException e) {
                 opening.put(log, CompletableFuture.failedFuture(e));
             }
@@ -146,8 +143,7 @@ final class BridgePartitions {
                                 log,
                                 new PartitionId(settings.name() + "-delivered", 0),
                                 unlimited,
-                                new QueueCounters(),
-                                false)
+                                new QueueCounters())
                         .thenAccept(this::setDelivered);
             } else if (logs.exists(log)) {
                 logs.delete(log);

@@ -274,7 +274,6 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
 
     @Override
     protected Bridge run(BridgePartitions open) {
-        counters.found(open.queued());
         open.requireAllOpen();
         // With a shared catalog, another instance may have found one since.
         restoreConnectionLimits();

@@ -126,7 +126,7 @@ final class OrphanCopies {
                 open.put(
                         root,
                         new Expiring(
-                                lease, context.partitions().begin(copies, id, settings, new QueueCounters(), false)));
+                                lease, context.partitions().begin(copies, id, settings, new QueueCounters())));
             }
         } else if (expiring.partition.isDone()) {
             PartitionQueue partition = StoreFutures.await(expiring.partition);

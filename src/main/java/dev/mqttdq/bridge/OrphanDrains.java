@@ -135,7 +135,7 @@ final class OrphanDrains {
                 for (LogId partition : layout.current()) {
                     PartitionId id = new PartitionId(name, partitions.size());
                     partitions.add(awaitOpen(
-                            context.partitions().begin(partition, id, PartitionSettings.UNLIMITED, counters, false)));
+                            context.partitions().begin(partition, id, PartitionSettings.UNLIMITED, counters)));
                 }
                 EnqueueCounter enqueued =
                         new EnqueueCounter(name, counters, (message, latency) -> {}, context.nanoTime());

@@ -43,7 +43,6 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     private volatile QueueDefinition definition;
     private volatile CommonQueueSettings environment;
     private final UnitState state;
-    private boolean counted;
 
     ManagedQueue(QueueDefinition definition, CommonQueueSettings environment, QueueContext context) {
         this.definition = definition;
@@ -84,12 +83,6 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     @Override
     protected UnitState state() {
         return state;
-    }
-
-    @Override
-    protected void restoreCounters() {
-        super.restoreCounters();
-        counted = false;
     }
 
     private Ownership ownership() {
@@ -175,7 +168,8 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         if (!context.registry().isOnDisk(definition)) {
             throw new StorageException(StorageException.Kind.IO, "cannot start until the queue registry is writable");
         }
-        return context.stores().open(definition, partitionSettings(null), counters, !counted);
+        counters.reopening();
+        return context.stores().open(definition, partitionSettings(null), counters);
     }
 
     /** @param evictionHandler dead-letters the messages that limits evict; null while opening, which suspends those limits */
@@ -195,7 +189,6 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     @Override
     protected MessageQueue run(PartitionQueue open) {
-        counted = true;
         return new MessageQueue(this, open, context);
     }
 

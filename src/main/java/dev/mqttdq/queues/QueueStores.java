@@ -43,9 +43,9 @@ final class QueueStores {
 
     /** Begins to open a queue's store; fails if another process has it open. */
     CompletableFuture<PartitionQueue> open(
-            QueueDefinition definition, PartitionSettings settings, QueueCounters counters, boolean countFound) {
+            QueueDefinition definition, PartitionSettings settings, QueueCounters counters) {
         PartitionId id = new PartitionId("$queue/" + definition.name(), 0);
-        return partitions.begin(directory(definition.id()), id, settings, counters, countFound);
+        return partitions.begin(directory(definition.id()), id, settings, counters);
     }
 
     DeadLetters deadLetters(
@@ -55,7 +55,7 @@ final class QueueStores {
         LogId log = engine.deadLetterLog(definition.id());
         PartitionId id = new PartitionId("$queue/" + definition.name() + "-dead", 0);
         return new DeadLetters(engine.logs().exists(log), maxBytes, how -> {
-            CompletableFuture<PartitionQueue> opening = partitions.begin(log, id, how, new QueueCounters(), false);
+            CompletableFuture<PartitionQueue> opening = partitions.begin(log, id, how, new QueueCounters());
             onOpening.accept(opening);
             return opening;
         });

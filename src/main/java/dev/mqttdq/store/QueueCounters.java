@@ -1,5 +1,6 @@
 package dev.mqttdq.store;
 
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -16,6 +17,9 @@ public final class QueueCounters {
     private final LongAdder dequeue = new LongAdder();
     private final LongAdder publish = new LongAdder();
     private final Map<DropReason, LongAdder> drop = new ConcurrentHashMap<>();
+
+    /** Queued messages that were counted before their partitions closed, and that no partition has found again yet. */
+    private final AtomicLong toFindAgain = new AtomicLong();
 
     /** Messages stored, including those found on disk at startup. */
     public long enqueue() {
@@ -44,6 +48,20 @@ public final class QueueCounters {
     /** Adds messages that are now on disk. */
     public void enqueued(long count) {
         enqueue.add(count);
+    }
+
+    /** The partitions are about to open again, and will find the messages that are already counted. */
+    public void reopening() {
+        toFindAgain.set(Math.max(0, enqueue() - dequeue()));
+    }
+
+    /**
+     * Adds the messages in a partition that has opened, as far as they are not counted yet. A failing disk can keep more than was
+     * counted, and let a partition open long after the others.
+     */
+    public void found(long count) {
+        long known = toFindAgain.getAndUpdate(left -> Math.max(0, left - count));
+        enqueue.add(Math.max(0, count - known));
     }
 
     /** Adds messages whose settlement is now on disk. */

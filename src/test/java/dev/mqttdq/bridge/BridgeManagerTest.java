@@ -494,8 +494,7 @@ class BridgeManagerTest {
                 directories.delivered(root),
                 new PartitionId("a", 0),
                 PartitionSettings.UNLIMITED,
-                new QueueCounters(),
-                false))) {
+                new QueueCounters()))) {
             for (int i = 0; i < count; i++) {
                 queue.append(
                         new BridgeMessage(
@@ -518,11 +517,11 @@ class BridgeManagerTest {
         write(bridges);
         configurations = ConfigurationInFile.of(directory.resolve("bridges.conf"), directory.resolve("data"));
         BridgeContext parts = new BridgeContext(
-                (path, id, settings, counters, countFound) -> {
+                (path, id, settings, counters) -> {
                     if (broken.contains(id.bridge()) || broken.contains(id.toString())) {
                         throw new IllegalStateException("broken on purpose");
                     }
-                    return queues.begin(path, id, settings, counters, countFound)
+                    return queues.begin(path, id, settings, counters)
                             .thenApply(this::watched);
                 },
                 engine(),
@@ -566,7 +565,7 @@ class BridgeManagerTest {
         BridgeLogs.Layout layout = new BridgeDirectories(directory, Disk.REAL).prepare(DiskLogStore.id(bridge), 2);
         PartitionSettings settings = new PartitionSettings(1 << 20, 1 << 20, false);
         try (PartitionQueue queue = StoreFutures.await(
-                queues.begin(layout.current().get(0), new PartitionId("a", 0), settings, new QueueCounters(), false))) {
+                queues.begin(layout.current().get(0), new PartitionId("a", 0), settings, new QueueCounters()))) {
             for (int i = 0; i < count; i++) {
                 queue.append(
                         new BridgeMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),

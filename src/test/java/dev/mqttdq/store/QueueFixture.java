@@ -53,7 +53,7 @@ public final class QueueFixture implements AutoCloseable {
     public static QueueFixture open(Path directory, PartitionSettings settings, PartitionQueues queues) {
         QueueCounters counters = new QueueCounters();
         return new QueueFixture(
-                StoreFutures.await(queues.begin(DiskLogStore.id(directory), ID, settings, counters, true)), counters);
+                StoreFutures.await(queues.begin(DiskLogStore.id(directory), ID, settings, counters)), counters);
     }
 
     public static BridgeMessage message(String payload) {

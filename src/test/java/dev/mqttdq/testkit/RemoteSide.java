@@ -130,8 +130,7 @@ public final class RemoteSide implements AutoCloseable {
                 new PartitionId(settings.name(), index),
                 new PartitionSettings(
                         settings.queue().segBytes(), settings.queue().maxTotalBytes(), true),
-                counters,
-                true));
+                counters));
     }
 
     public static DirectChannel outbound() {

@@ -25,9 +25,9 @@ final class LogPartitionQueue implements PartitionQueue {
     private final PartitionWorker worker;
     private final PartitionRunner runner;
 
-    LogPartitionQueue(PartitionContext context, PartitionSettings settings, boolean countFound) {
+    LogPartitionQueue(PartitionContext context, PartitionSettings settings) {
         this.context = context;
-        worker = new PartitionWorker(context, inbox, settings, countFound);
+        worker = new PartitionWorker(context, inbox, settings);
         runner = new PartitionRunner(context, inbox, worker);
     }
 

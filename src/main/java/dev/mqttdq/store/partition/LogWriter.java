@@ -31,7 +31,7 @@ final class LogWriter {
     private final PendingSettlements unrecorded;
     private PartitionSettings settings;
 
-    private LogWriter(PartitionContext context, PartitionLog log, PartitionSettings settings, boolean countFound) {
+    private LogWriter(PartitionContext context, PartitionLog log, PartitionSettings settings) {
         this.log = log;
         this.settings = settings;
         counters = context.counters();
@@ -45,15 +45,12 @@ final class LogWriter {
             content.releaseKeys();
             throw e;
         }
-        if (countFound) {
-            counters.enqueued(found);
-        }
+        counters.found(found);
     }
 
-    /** @param countFound whether the stored messages count as enqueued */
-    static LogWriter open(PartitionContext context, PartitionLog log, PartitionSettings settings, boolean countFound) {
+    static LogWriter open(PartitionContext context, PartitionLog log, PartitionSettings settings) {
         try {
-            return new LogWriter(context, log, settings, countFound);
+            return new LogWriter(context, log, settings);
         } catch (RuntimeException | OutOfMemoryError e) {
             try {
                 log.close();

@@ -80,12 +80,9 @@ public final class PartitionQueues {
      *
      * <p>Corrupt files, files of a newer version and a failing disk do not fail it: the queue's snapshot reports them, and the queue
      * retries.
-     *
-     * @param countFound whether messages found on disk count as enqueued: true when the process starts, false when these
-     *     counters know them already
      */
     public CompletableFuture<PartitionQueue> begin(
-            LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters, boolean countFound) {
+            LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters) {
         return CompletableFuture.supplyAsync(() -> logs.volume(log), volumeLookups)
                 .thenCompose(volume -> {
                     StoreExecutor threads = threadsByVolume.computeIfAbsent(volume, any -> executors.get());
@@ -102,7 +99,7 @@ public final class PartitionQueues {
                             keys,
                             browsedMessages,
                             new StallWatch(nanoTime));
-                    return new LogPartitionQueue(context, settings, countFound).start();
+                    return new LogPartitionQueue(context, settings).start();
                 });
     }
 

@@ -25,7 +25,6 @@ final class PartitionWorker {
 
     private final PartitionContext context;
     private final Inbox inbox;
-    private final boolean countFound;
     private final CompletableFuture<Void> opened = new CompletableFuture<>();
     private final PendingAppends appends;
     private final PendingReads reads;
@@ -46,12 +45,10 @@ final class PartitionWorker {
     private long checkpointAt;
     private volatile PartitionSnapshot snapshot = PartitionSnapshot.empty(null, false);
 
-    /** @param countFound whether the stored messages count as enqueued */
-    PartitionWorker(PartitionContext context, Inbox inbox, PartitionSettings settings, boolean countFound) {
+    PartitionWorker(PartitionContext context, Inbox inbox, PartitionSettings settings) {
         this.context = context;
         this.inbox = inbox;
         this.settings = settings;
-        this.countFound = countFound;
         appends = new PendingAppends(context, this::updateSnapshot);
         reads = new PendingReads(context);
         opening = new RetriedStep(context);
@@ -138,7 +135,7 @@ final class PartitionWorker {
         try {
             Supplier<PartitionLog> opener = () -> context.logs().open(context.log(), settings, inbox::complete);
             PartitionLog log = context.logs().isRemote() ? opener.get() : context.callWithHeapPermit(opener);
-            store = context.callWithHeapPermit(() -> LogWriter.open(context, log, settings, countFound));
+            store = context.callWithHeapPermit(() -> LogWriter.open(context, log, settings));
             // A partition that is closing opens its log only to store the remaining appends.
             if (state != PartitionState.CLOSING) {
                 state = state.transitionTo(PartitionState.OPEN);

@@ -85,8 +85,7 @@ class UnbatcherIT {
                         DiskLogStore.id(directory.resolve("0")),
                         new PartitionId("b", 0),
                         new PartitionSettings(LIMIT, LIMIT, true),
-                        counters,
-                        true));
+                        counters));
         catalog = new DiskCatalog(directory);
         startUnbatcher();
     }

@@ -73,7 +73,7 @@ public final class KafkaTestEngines {
 
     static PartitionQueue open(KafkaEngine engine, LogId unit, QueueCounters counters) {
         return StoreFutures.await(new PartitionQueues(engine.logs(), InstantSource.system(), System::nanoTime)
-                .begin(unit, new PartitionId("q", 0), PartitionSettings.UNLIMITED, counters, false));
+                .begin(unit, new PartitionId("q", 0), PartitionSettings.UNLIMITED, counters));
     }
 
     static CompletableFuture<Void> append(PartitionQueue queue, int bytes) {
