@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.io.Writer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -17,6 +18,8 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.exc.StreamConstraintsException;
 import tools.jackson.core.json.JsonFactory;
@@ -39,6 +42,9 @@ public final class BatchCodec {
     /** Stops the parser before a line has become millions of objects. A user property has six tokens, and a range four. */
     private static final long MAX_TOKENS_PER_LINE = 10L * MAX_USER_PROPERTIES;
 
+    /** Twice the longest string of MQTT. */
+    private static final int MAX_STRING_LENGTH = 128 << 10;
+
     /** Enough for a header in which no two positions are adjacent. */
     private static final int MAX_HEADER_BYTES = 512 << 10;
 
@@ -48,7 +54,7 @@ public final class BatchCodec {
     static final JsonMapper JSON = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()
                             .maxTokenCount(MAX_TOKENS_PER_LINE)
-                            // The limit for the unpacked size applies instead.
+                            // See requireShortStrings.
                             .maxStringLength(Integer.MAX_VALUE)
                             .build())
                     .build())
@@ -144,6 +150,9 @@ public final class BatchCodec {
     static <T> T read(byte[] json, Class<T> type) {
         T value;
         try {
+            if (json.length > MAX_STRING_LENGTH) {
+                requireShortStrings(json);
+            }
             value = JSON.readValue(json, type);
         } catch (ValueInstantiationException e) {
             throw new IllegalArgumentException(
@@ -159,6 +168,21 @@ public final class BatchCodec {
             throw new IllegalArgumentException("it is not a JSON object");
         }
         return value;
+    }
+
+    /** Binding a string takes up to eight times its size. The parser's own limit would also apply to the payload, which is streamed. */
+    private static void requireShortStrings(byte[] json) {
+        try (JsonParser parser = JSON.createParser(json)) {
+            for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+                boolean payload =
+                        parser.streamReadContext().getNestingDepth() == 1 && "payload".equals(parser.currentName());
+                if (token == JsonToken.VALUE_STRING
+                        && !payload
+                        && parser.readString(Writer.nullWriter()) > MAX_STRING_LENGTH) {
+                    throw new StreamConstraintsException("a string is too long");
+                }
+            }
+        }
     }
 
     /** A fault of the batch as a whole. */

@@ -29,7 +29,7 @@ record MessageLine(
         @Nullable Properties properties,
         @Nullable String encoding,
         @Nullable String topic,
-        @Nullable String payload) {
+        @Nullable PayloadText payload) {
 
     private static final String TEXT = "text";
     private static final String BASE64 = "base64";
@@ -50,7 +50,7 @@ record MessageLine(
 
     static MessageLine of(BridgeMessage message) {
         MessageProperties all = message.properties();
-        String text = text(message.payload());
+        boolean text = isText(message.payload());
         return new MessageLine(
                 Instant.ofEpochMilli(message.arrivedAtMillis()).toString(),
                 message.qos().value(),
@@ -64,32 +64,30 @@ record MessageLine(
                                 all.responseTopic(),
                                 all.correlationData(),
                                 all.userProperties().isEmpty() ? null : all.userProperties()),
-                text == null ? BASE64 : TEXT,
+                text ? TEXT : BASE64,
                 message.topic(),
-                text == null ? Base64.getEncoder().encodeToString(message.payload()) : text);
+                new PayloadText(text ? message.payload() : Base64.getEncoder().encode(message.payload())));
     }
 
     /**
-     * Null unless it is UTF-8. JSON needs six bytes for a control character, so a payload with those counts as binary too. So does a
+     * Whether it is UTF-8. JSON needs six bytes for a control character, so a payload with those counts as binary too. So does a
      * large text that escaping makes longer than Base64, for which a receiver has no room.
      */
-    private static @Nullable String text(byte[] payload) {
+    private static boolean isText(byte[] payload) {
         int escaped = 0;
         for (byte each : payload) {
             if (each >= 0 && each < ' ' && each != '\n' && each != '\r' && each != '\t') {
-                return null;
+                return false;
             }
             escaped += (each >= 0 && each < ' ') || each == '"' || each == '\\' ? 1 : 0;
         }
         if (payload.length > SMALL_TEXT_BYTES && escaped > payload.length / 3) {
-            return null;
+            return false;
         }
-        CharBuffer text = CharBuffer.allocate(payload.length);
-        boolean invalid = StandardCharsets.UTF_8
+        return !StandardCharsets.UTF_8
                 .newDecoder()
-                .decode(ByteBuffer.wrap(payload), text, true)
+                .decode(ByteBuffer.wrap(payload), CharBuffer.allocate(payload.length), true)
                 .isError();
-        return invalid ? null : text.flip().toString();
     }
 
     /** @throws IllegalArgumentException if MQTT cannot carry it */
@@ -107,9 +105,7 @@ record MessageLine(
         }
         return new BridgeMessage(
                 topicPrefix + topic,
-                BASE64.equals(encoding)
-                        ? Base64.getDecoder().decode(payload)
-                        : payload.getBytes(StandardCharsets.UTF_8),
+                BASE64.equals(encoding) ? Base64.getDecoder().decode(payload.utf8()) : payload.utf8(),
                 Qos.of(qos),
                 retain,
                 arrivedAtMillis,

@@ -1,5 +1,6 @@
 package dev.mqttdq.batch;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -214,6 +215,23 @@ class BatchCodecTest {
             }
         }
         assertThat(accepted).isBetween(20, 99);
+    }
+
+    /** The parser hands a long string over in pieces, which may end within a surrogate pair. */
+    @Test
+    void keepsEveryCharacterOfALongText() throws InvalidBatchException {
+        for (String start : List.of("", "a")) {
+            byte[] payload = (start + "\uD83D\uDE00".repeat(5_000) + "\u20ac\"\\\n").getBytes(UTF_8);
+            String escaped = start + "\\uD83D\\uDE00".repeat(5_000) + "\\u20ac\\\"\\\\\\n";
+            BatchCodec.Batch read = BatchCodec.decode(gzip(HEADER + LINE.replace("x", escaped)), "", 0, LIMIT);
+
+            assertThat(read.messages().get(0).payload()).isEqualTo(payload);
+            assertThat(BatchCodec.decode(BatchCodec.encode(read), "", 0, LIMIT)
+                            .messages()
+                            .get(0)
+                            .payload())
+                    .isEqualTo(payload);
+        }
     }
 
     private static String lineWith(int topicLength, int userProperties) {
