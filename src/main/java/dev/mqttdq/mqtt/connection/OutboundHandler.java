@@ -68,6 +68,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private int untrackedPings;
     private int samplesWithoutPingResponse;
     private boolean ignoresPings;
+
+    /** Once a ping was overtaken, a ping response may be its late one, and so confirms nothing on this connection. */
+    private boolean pingOvertaken;
+
     private boolean confirmationPaused;
     private TopicAliases aliases = new TopicAliases(0, 0);
     private int lastPacketId;
@@ -176,11 +180,11 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     }
 
     private boolean canRequestConfirmation() {
-        return ignoresPings || canTrackPing();
+        return pingOvertaken || canTrackPing();
     }
 
     private void requestConfirmation() {
-        if (ignoresPings) {
+        if (pingOvertaken) {
             unsubscribeFromNothing();
         } else {
             ping();
@@ -192,6 +196,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         long start = written;
         request(id -> Packets.unsubscribe(id, List.of(UNUSED_FILTER)), code -> {
             ignoresPings |= pings.removeIf(end -> end <= start);
+            pingOvertaken |= ignoresPings;
             confirmQos0AtIntervals();
         });
     }
@@ -274,7 +279,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         } else {
             untrackedPings++;
         }
-        if (ignoresPings) {
+        if (pingOvertaken) {
             unsubscribeFromNothing();
         }
     }
@@ -292,7 +297,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private void pingResponse() {
         ignoresPings = false;
         if (!pings.isEmpty()) {
-            confirm(pings.remove());
+            long end = pings.remove();
+            if (!pingOvertaken) {
+                confirm(end);
+            }
         } else if (untrackedPings > 0) {
             untrackedPings--;
         }
