@@ -134,7 +134,7 @@ final class Bridge implements Running {
         if (replays != null) {
             replays.delivered()
                     .noteEarlierGaps(
-                            new StoredGaps(context).read(settings),
+                            new StoredGaps(context.engine().catalog(), context.nanoTime()).read(settings),
                             counters.queue().publish() > 0,
                             partitions.present());
         }

@@ -324,7 +324,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
             if (!all().containsKey(bridge)) {
                 new StoredSelections(context.engine().catalog()).delete(bridge);
                 copies.forget(bridge);
-                new StoredGaps(context).delete(bridge);
+                new StoredGaps(context.engine().catalog(), context.nanoTime()).delete(bridge);
                 PositionStore.delete(context.engine().catalog(), bridge);
             }
             log.warn("{}: orphaned queue in {} purged by an operator", bridge, directory);

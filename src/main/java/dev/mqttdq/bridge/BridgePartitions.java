@@ -79,8 +79,7 @@ final class BridgePartitions {
         return new DeadLetters(
                 context.engine().logs().exists(log),
                 maxBytes,
-                how -> context.partitions()
-                        .begin(log, new PartitionId(bridge + "-dead", 0), how, new QueueCounters()));
+                how -> context.partitions().begin(log, new PartitionId(bridge + "-dead", 0), how, new QueueCounters()));
     }
 
     private static PartitionSettings partitionSettings(BridgeSettings settings) {
@@ -140,10 +139,7 @@ final class BridgePartitions {
             if (!settings.queue().keepDelivered().isZero()) {
                 PartitionSettings unlimited = DeliveredMessages.settings(settings.queue(), Long.MAX_VALUE);
                 done = opener.begin(
-                                log,
-                                new PartitionId(settings.name() + "-delivered", 0),
-                                unlimited,
-                                new QueueCounters())
+                                log, new PartitionId(settings.name() + "-delivered", 0), unlimited, new QueueCounters())
                         .thenAccept(this::setDelivered);
             } else if (logs.exists(log)) {
                 logs.delete(log);

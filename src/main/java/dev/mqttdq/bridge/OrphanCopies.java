@@ -125,8 +125,7 @@ final class OrphanCopies {
                 PartitionId id = new PartitionId(orphan.bridge() + "-orphan-delivered", 0);
                 open.put(
                         root,
-                        new Expiring(
-                                lease, context.partitions().begin(copies, id, settings, new QueueCounters())));
+                        new Expiring(lease, context.partitions().begin(copies, id, settings, new QueueCounters())));
             }
         } else if (expiring.partition.isDone()) {
             PartitionQueue partition = StoreFutures.await(expiring.partition);

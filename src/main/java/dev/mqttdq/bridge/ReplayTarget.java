@@ -24,7 +24,7 @@ final class ReplayTarget implements Replays.Target {
         this.bridge = bridge;
         this.partitions = partitions;
         this.context = context;
-        gaps = new StoredGaps(context);
+        gaps = new StoredGaps(context.engine().catalog(), context.nanoTime());
     }
 
     @Override

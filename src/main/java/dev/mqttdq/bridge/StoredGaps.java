@@ -6,6 +6,7 @@ import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.VersionedProperties;
 import java.util.Properties;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,9 +24,9 @@ final class StoredGaps {
     private final Catalog catalog;
     private final RepeatedWarning failures;
 
-    StoredGaps(BridgeContext context) {
-        catalog = context.engine().catalog();
-        failures = new RepeatedWarning(context.nanoTime());
+    StoredGaps(Catalog catalog, LongSupplier nanoTime) {
+        this.catalog = catalog;
+        failures = new RepeatedWarning(nanoTime);
     }
 
     /** 0 if there is no gap. An unreadable document must not stop the bridge, and counts as a gap up to any time. */
@@ -48,11 +49,12 @@ final class StoredGaps {
                 .getProperty(TIME, "0"));
     }
 
-    /** Returns false if it failed. */
+    /** Returns false if it failed. A document of a newer release is left as it is. */
     boolean save(String bridge, long millis) {
         Properties stored = new Properties();
         stored.setProperty(TIME, Long.toString(millis));
         try {
+            requireNoNewerDocument(bridge);
             new VersionedProperties(VERSION, stored).write(catalog, key(bridge));
             return true;
         } catch (StorageException e) {
@@ -62,6 +64,17 @@ final class StoredGaps {
                     e.getMessage(),
                     RepeatedWarning.suppressed(suppressed)));
             return false;
+        }
+    }
+
+    private void requireNoNewerDocument(String bridge) {
+        try {
+            VersionedProperties.read(catalog, key(bridge), VERSION);
+        } catch (StorageException e) {
+            if (e.kind() == StorageException.Kind.NEWER) {
+                throw e;
+            }
+            log.debug("Bridge {}: replacing an unreadable document: {}", bridge, e.getMessage());
         }
     }
 

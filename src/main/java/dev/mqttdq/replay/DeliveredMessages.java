@@ -169,10 +169,12 @@ public final class DeliveredMessages {
     /** A partition that cannot be read may have. */
     private static CompletableFuture<Boolean> hasRemovedAny(PartitionQueue queue) {
         return queue.endOffset()
-                .thenCombine(
-                        queue.browse(0, 1, 1),
-                        (end, oldest) -> (oldest.isEmpty() ? end : oldest.get(0).offset()) > 0)
+                .thenCombine(queue.browse(0, 1, 1), DeliveredMessages::startsAfterZero)
                 .exceptionally(unreadable -> true);
+    }
+
+    private static boolean startsAfterZero(long end, List<StoredMessage> oldest) {
+        return (oldest.isEmpty() ? end : oldest.get(0).offset()) > 0;
     }
 
     /** The last time before which a delivered message got no copy; 0 if there is none. */
@@ -185,11 +187,10 @@ public final class DeliveredMessages {
         return partition
                 .endOffset()
                 .thenCompose(end -> partition.browse(0, 1, 1).thenApply(oldest -> {
-                    boolean evicted = (oldest.isEmpty() ? end : oldest.get(0).offset()) > 0;
                     long keptFrom = oldest.isEmpty()
                             ? clock.millis()
                             : oldest.get(0).message().arrivedAtMillis();
-                    return Math.max(gapMillis(), evicted ? keptFrom : 0);
+                    return Math.max(gapMillis(), startsAfterZero(end, oldest) ? keptFrom : 0);
                 }));
     }
 

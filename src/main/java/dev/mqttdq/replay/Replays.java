@@ -13,9 +13,13 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The kept messages of one running bridge: their share of the disk, and at most one replay at a time. Thread-safe. */
 public final class Replays {
+
+    private static final Logger log = LoggerFactory.getLogger(Replays.class);
 
     private static final Duration SPACE_CHECK = Duration.ofSeconds(1);
 
@@ -76,8 +80,9 @@ public final class Replays {
     private long limit = Long.MAX_VALUE;
     private boolean replaying;
 
-    /** One space check at a time uses it. */
-    private volatile long savedGapMillis;
+    // These belong to the loop too.
+    private long savedGapMillis;
+    private boolean savingGap;
 
     public Replays(String bridge, PartitionQueue partition, Target target, ClientRuntime runtime) {
         this.bridge = bridge;
@@ -103,23 +108,41 @@ public final class Replays {
     /** Keeps evicting what the backlog or the volume needs, until the bridge's loop is closed. */
     public void watchSpace() {
         CompletableFuture.supplyAsync(
-                        this::saveGapAndMeasure, runtime.network().platform().blockingTasks())
+                        target::freeBytes, runtime.network().platform().blockingTasks())
                 .whenCompleteAsync(
                         (free, failure) -> {
                             // If the volume cannot be measured, the kept messages stop growing.
                             limitToRoom(failure == null ? free : OptionalLong.of(HEADROOM_BYTES));
+                            saveGap();
                             runtime.loop().schedule(SPACE_CHECK, this::watchSpace);
                         },
                         runtime.loop()::execute);
     }
 
-    private OptionalLong saveGapAndMeasure() {
+    /** A task of its own, so that a data directory that hangs does not stop the eviction on another volume. */
+    private void saveGap() {
         long gap = kept.gapMillis();
-        long ahead = kept.notKept() > 0 ? gap + GAP_MARGIN.toMillis() : gap;
-        if (gap > savedGapMillis && target.saveGap(ahead)) {
-            savedGapMillis = ahead;
+        if (savingGap || gap <= savedGapMillis) {
+            return;
         }
-        return target.freeBytes();
+        long ahead = kept.notKept() > 0 ? gap + GAP_MARGIN.toMillis() : gap;
+        savingGap = true;
+        CompletableFuture.supplyAsync(
+                        () -> target.saveGap(ahead),
+                        runtime.network().platform().blockingTasks())
+                .whenCompleteAsync(
+                        (saved, failure) -> {
+                            savingGap = false;
+                            if (failure != null) {
+                                log.error(
+                                        "{}: a bug prevented saving since when its kept messages are complete",
+                                        bridge,
+                                        failure);
+                            } else if (saved) {
+                                savedGapMillis = ahead;
+                            }
+                        },
+                        runtime.loop()::execute);
     }
 
     private void limitToRoom(OptionalLong freeBytes) {

@@ -521,8 +521,7 @@ class BridgeManagerTest {
                     if (broken.contains(id.bridge()) || broken.contains(id.toString())) {
                         throw new IllegalStateException("broken on purpose");
                     }
-                    return queues.begin(path, id, settings, counters)
-                            .thenApply(this::watched);
+                    return queues.begin(path, id, settings, counters).thenApply(this::watched);
                 },
                 engine(),
                 new SessionStore(new DiskCatalog(directory), "data/local-sessions.properties"),

@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -49,6 +50,7 @@ class ReplaysTest {
 
     private final List<Long> savedGaps = new CopyOnWriteArrayList<>();
 
+    private volatile CompletableFuture<Boolean> saved = CompletableFuture.completedFuture(true);
     private volatile @Nullable String obstacle;
     private volatile long freeBytes = 1L << 40;
     private QueueFixture kept;
@@ -96,7 +98,8 @@ class ReplaysTest {
 
         @Override
         public boolean saveGap(long millis) {
-            return savedGaps.add(millis);
+            savedGaps.add(millis);
+            return saved.join();
         }
     }
 
@@ -111,6 +114,7 @@ class ReplaysTest {
 
     @AfterEach
     void close() {
+        saved.complete(true);
         loop.close();
         kept.close();
         network.close();
@@ -206,6 +210,19 @@ class ReplaysTest {
         deliver(5);
 
         await().untilAsserted(() -> assertThat(savedGaps).containsExactly(START + 60_000));
+    }
+
+    @Test
+    void keepsEvictingWhileTheGapCannotBeSaved() {
+        saved = new CompletableFuture<>();
+        replays.delivered().noteEarlierGaps(START, false, List.of());
+        replays.watchSpace();
+        await().until(() -> !savedGaps.isEmpty());
+
+        freeBytes = 100L << 20;
+
+        await().until(() -> replays.kept().problem() != null);
+        assertThat(savedGaps).containsExactly(START);
     }
 
     @Test

@@ -233,9 +233,9 @@ final class StoreBench {
     }
 
     private static PartitionQueue open(Path directory) {
-        return StoreFutures.await(new PartitionQueues(
-                        new DiskLogStore(InstantSource.system()), InstantSource.system(), System::nanoTime)
-                .begin(DiskLogStore.id(directory), new PartitionId("bench", 0), SETTINGS, new QueueCounters()));
+        return StoreFutures.await(
+                new PartitionQueues(new DiskLogStore(InstantSource.system()), InstantSource.system(), System::nanoTime)
+                        .begin(DiskLogStore.id(directory), new PartitionId("bench", 0), SETTINGS, new QueueCounters()));
     }
 
     private static void append(PartitionQueue queue, BridgeMessage message, int group) throws InterruptedException {

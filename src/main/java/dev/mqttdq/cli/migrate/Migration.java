@@ -187,8 +187,8 @@ public final class Migration {
 
     /** Without limits or keys, so that nothing is dropped or replaced. */
     private static PartitionQueue open(PartitionQueues engine, LogId log) {
-        PartitionQueue queue = StoreFutures.await(engine.begin(
-                log, new PartitionId("migrate", 0), PartitionSettings.UNLIMITED, new QueueCounters()));
+        PartitionQueue queue = StoreFutures.await(
+                engine.begin(log, new PartitionId("migrate", 0), PartitionSettings.UNLIMITED, new QueueCounters()));
         PartitionSnapshot opened = queue.snapshot();
         if (opened.broken()) {
             queue.close();
