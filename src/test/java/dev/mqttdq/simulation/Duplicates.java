@@ -2,13 +2,10 @@ package dev.mqttdq.simulation;
 
 import dev.mqttdq.simulation.Reach.Event;
 import dev.mqttdq.simulation.Reach.Invariant;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * Demands a cause for each duplicate. A message may be stored once for each time that the source sent it, and each stored copy may be
@@ -69,10 +66,13 @@ final class Duplicates {
             return true;
         }
         reach.checked(Invariant.NO_DUPLICATE);
+        boolean sameConnection = connection == account.newestConnection;
         account.newestConnection = connection;
         for (int i = 0; i < account.inFlight.size(); i++) {
             if (account.inFlight.get(i) != connection) {
-                account.inFlight.remove(i);
+                if (account.inFlight.remove(i) == NO_CONNECTION && sameConnection) {
+                    reach.exemptChecked(Invariant.NO_DUPLICATE, "its bridge stopped before the acknowledgement");
+                }
                 account.inFlight.add(connection);
                 reach.occurred(Event.RETRY_AFTER_RECONNECT);
                 return true;
@@ -107,15 +107,8 @@ final class Duplicates {
                 Math.max(account.undoneSettlements, Math.max(message.writes, message.receiverWrites));
     }
 
-    /** @param window how long a settlement of this message takes to become durable */
-    void recentSettlementsMayBeUndone(Predicate<Message> affected, Function<Message, Duration> window) {
-        accounts.forEach((message, account) -> {
-            if (affected.test(message)
-                    && account.settledAt
-                            >= scheduler.nanoTime() - window.apply(message).toNanos()) {
-                settlementMayBeUndone(message);
-            }
-        });
+    boolean isSettledSince(Message message, long nanoTime) {
+        return of(message).settledAt >= nanoTime;
     }
 
     boolean maySettlementBeUndone(Message message) {

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
@@ -208,7 +209,7 @@ final class Host {
     /** Replays what the bridge has delivered in this last period. */
     void replay(String route, Duration period) {
         actions.add(() -> {
-            List<Message> expected = world.ledger.replayable(route, period);
+            Map<Message, Optional<String>> expected = world.ledger.replayable(route, period);
             SimulatedService running = service;
             running.replay(route, period)
                     .ifPresent(progress -> new ReplayWatch(world, expected, running, progress).poll());

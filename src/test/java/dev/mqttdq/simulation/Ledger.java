@@ -8,11 +8,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The delivery guarantees as code. It sees each message at the source, in the store and at the destination. A fault excuses only the
@@ -23,10 +26,11 @@ final class Ledger {
     /** Longer than the keep-alive and the acknowledgement timeout need to notice a dead link. */
     private static final Duration STUCK = Duration.ofSeconds(150);
 
-    /** How long a settlement may take to survive a kill, and a power failure. */
+    /** How long a settlement may take to survive a kill. */
     private static final Duration WRITTEN = Duration.ofMillis(100);
 
-    private static final Duration SYNCED = Duration.ofMillis(1_100);
+    /** A written settlement waits a second for the next fsync, whose step can be as late as that of the write. */
+    private static final Duration SYNCED = WRITTEN.plusSeconds(1).plus(WRITTEN);
 
     /** The longest back-off before a failed write is retried. */
     private static final Duration STORAGE_RECOVERY = Duration.ofSeconds(31);
@@ -35,6 +39,8 @@ final class Ledger {
     private static final int BRIDGE_ATTEMPTS = 3;
 
     private static final int QUEUE_ATTEMPTS = 2;
+
+    private static final String AROUND_FAULT = "it was settled around a crash or disk fault";
 
     final Reach reach = new Reach();
     final FaultHistory faults;
@@ -59,6 +65,11 @@ final class Ledger {
 
     /** By host. */
     private final Map<String, BooleanSupplier> leases = new HashMap<>();
+
+    private final Map<String, Long> runningSince = new HashMap<>();
+
+    /** By host: what killed processes have settled without an fsync. A power failure undoes it until a later one has caught up. */
+    private final Map<String, List<Message>> unsyncedAtKill = new HashMap<>();
 
     private final Map<String, Receptions> receptions = new HashMap<>();
 
@@ -109,6 +120,7 @@ final class Ledger {
 
     void processStarted(String host, BooleanSupplier holdsLease) {
         leases.put(host, holdsLease);
+        runningSince.put(host, scheduler.nanoTime());
         for (String route : List.copyOf(counters.keySet())) {
             if (routes.apply(route).host().equals(host)) {
                 counters.remove(route).end();
@@ -116,7 +128,11 @@ final class Ledger {
         }
     }
 
-    void runEnded() {
+    /** @param retained the current values at the sources */
+    void runEnded(List<Message> retained) {
+        retained.stream()
+                .filter(this::mustBeLast)
+                .forEach(current -> reach.count(Invariant.LAST_VALUE, whyNotLast(current)));
         counters.values().forEach(Counters::end);
     }
 
@@ -290,19 +306,23 @@ final class Ledger {
         replayed.add(message.topic);
     }
 
-    /** The messages that a replay of this period, which ends now, must send to be complete. */
-    List<Message> replayable(String route, Duration period) {
+    /** The messages that a replay of this period, which ends now, must send to be complete, unless they have an exemption. */
+    Map<Message, Optional<String>> replayable(String route, Duration period) {
         long now = scheduler.nanoTime();
-        // A reload may turn keep_delivered off, and a bridge does not remember for how long.
-        long known = faults.within(period, Fault.RELOAD::equals) ? now : 0;
-        return messages.stream()
-                .filter(message -> message.route.equals(route)
-                        && message.completedAt > Math.max(known, now - period.toNanos()) + SYNCED.toNanos()
-                        && message.completedAt < now - SYNCED.toNanos()
-                        && message.excuse == null
-                        && !message.mayLackCopy
-                        && !duplicates.maySettlementBeUndone(message))
-                .toList();
+        Map<Message, Optional<String>> exemptions = new LinkedHashMap<>();
+        for (Message message : messages) {
+            if (message.route.equals(route)
+                    && message.completedAt > Math.max(0, now - period.toNanos()) + SYNCED.toNanos()
+                    && message.completedAt < now - SYNCED.toNanos()) {
+                exemptions.put(
+                        message,
+                        Optional.ofNullable(message.excuse)
+                                .or(() -> Optional.ofNullable(message.mayLackCopy))
+                                .or(() -> Optional.of(AROUND_FAULT)
+                                        .filter(any -> duplicates.maySettlementBeUndone(message))));
+            }
+        }
+        return exemptions;
     }
 
     void retainedAtDestination(Message message) {
@@ -341,7 +361,9 @@ final class Ledger {
         Route route = routes.apply(message.route);
         counters(message.route).settled(message);
         if (route.batched()) {
-            message.mayLackCopy |= mayLoseWrites(route.host());
+            if (mayLoseWrites(route.host())) {
+                message.mayLackCopy = AROUND_FAULT;
+            }
         } else {
             recordSettlement(message);
         }
@@ -351,6 +373,9 @@ final class Ledger {
                 && message.completedAt == 0
                 && !(route.keepsLatest() && newestWritten.get(message.topic).id > message.id)) {
             message.completedAt = scheduler.nanoTime();
+            if (isTooOld(message, route) || isOverflowing(route, log)) {
+                message.mayLackCopy = "a limit may have dropped it before its acknowledgement";
+            }
         }
         if (message.excuse != null && !message.excuse.equals("is a dead letter")) {
             reach.exempt(Invariant.NO_LOSS, message.excuse);
@@ -369,7 +394,7 @@ final class Ledger {
             dropped(message, Event.REPLACED);
         } else if (isTooOld(message, route)) {
             dropped(message, Event.TOO_OLD);
-        } else if (log.totals().diskShare() > route.maxBytes() || log.totals().messages() > route.maxMessages()) {
+        } else if (isOverflowing(route, log)) {
             dropped(message, Event.OVERFLOW);
         } else if (!route.keepsDeadLetters() && hasFailed(message, route)) {
             dropped(message, Event.GIVEN_UP);
@@ -386,6 +411,10 @@ final class Ledger {
                     "%s was settled, but neither delivered nor dead-lettered",
                     message);
         }
+    }
+
+    private static boolean isOverflowing(Route route, PartitionLog log) {
+        return log.totals().diskShare() > route.maxBytes() || log.totals().messages() > route.maxMessages();
     }
 
     private void dropped(Message message, Event cause) {
@@ -417,13 +446,13 @@ final class Ledger {
         }
     }
 
-    /** No checkpoint will record these settlements. */
+    /** These settlements may never be durable. A sender then repeats its batch, but that is no cause for a duplicate behind the receiver. */
     void settlementsUnrecorded(String host, List<Message> unrecorded) {
         for (Message message : unrecorded) {
             if (isDeliveredBy(host, message)) {
                 duplicates.settlementMayBeUndone(message);
             } else {
-                message.mayLackCopy = true;
+                message.mayLackCopy = AROUND_FAULT;
             }
         }
     }
@@ -462,24 +491,40 @@ final class Ledger {
 
     /** The disk begins to fail or hang, or the log is fenced, so what was settled just before may never become durable. */
     void writesFail(String host) {
-        recentWritesMayBeLost(host, this::timeToSync);
+        settlementsUnrecorded(host, recentlySettled(host, this::timeToSync));
     }
 
     void processKilled(String host) {
-        recentWritesMayBeLost(host, message -> WRITTEN);
+        settlementsUnrecorded(host, recentlySettled(host, message -> WRITTEN));
+        boolean wasRunning = runningSince.containsKey(host);
+        List<Message> unsynced = processEnded(host);
+        if (wasRunning) {
+            unsynced.addAll(recentlySettled(host, this::timeToSync));
+        }
     }
 
-    /** A sender that loses a settlement repeats its batch, but that is no cause for a duplicate behind the receiver. */
-    private void recentWritesMayBeLost(String host, Function<Message, Duration> window) {
-        duplicates.recentSettlementsMayBeUndone(message -> isDeliveredBy(host, message), window);
-        for (Message message : messages) {
-            Route route = routes.apply(message.route);
-            message.mayLackCopy |= route.batched()
-                    && route.host().equals(host)
-                    && message.completedAt > 0
-                    && message.completedAt
-                            >= scheduler.nanoTime() - window.apply(message).toNanos();
+    /** Returns the host's entry in {@link #unsyncedAtKill}, which is empty if this process had the time for an fsync. */
+    private List<Message> processEnded(String host) {
+        List<Message> unsynced = unsyncedAtKill.computeIfAbsent(host, any -> new ArrayList<>());
+        Long since = runningSince.remove(host);
+        if (since != null && scheduler.nanoTime() - since > SYNCED.toNanos() && !isStorageImpaired(host)) {
+            unsynced.clear();
         }
+        return unsynced;
+    }
+
+    /** @param window how long a settlement of this message takes to become durable */
+    private List<Message> recentlySettled(String host, Function<Message, Duration> window) {
+        return messages.stream()
+                .filter(message -> {
+                    long since = scheduler.nanoTime() - window.apply(message).toNanos();
+                    return isDeliveredBy(host, message)
+                            ? duplicates.isSettledSince(message, since)
+                            : routes.apply(message.route).host().equals(host)
+                                    && message.completedAt > 0
+                                    && message.completedAt >= since;
+                })
+                .toList();
     }
 
     /**
@@ -488,6 +533,8 @@ final class Ledger {
      */
     void powerFailed(String host) {
         writesFail(host);
+        settlementsUnrecorded(host, processEnded(host));
+        unsyncedAtKill.remove(host);
         for (Message message : messages) {
             boolean storedHere = routes.apply(message.route).host().equals(host);
             if ((storedHere && message.written && !message.stored)
@@ -528,17 +575,34 @@ final class Ledger {
 
     /** Whether an older message has overwritten this current value at the destination, without a documented cause. */
     boolean isOverwritten(Message current) {
-        if (replayed.contains(current.topic) && !current.retainedAtDestination) {
-            return false;
-        }
-        Message last = (replayed.contains(current.topic) ? lastRetained : lastDelivered).get(current.topic);
+        return mustBeLast(current) && !current.equals(last(current.topic)) && whyNotLast(current) == null;
+    }
+
+    private boolean mustBeLast(Message current) {
         return current.deliveries > 0
-                && current.excuse == null
-                && !current.mayBeLostFromLog
                 && routes.apply(current.route).ordered()
-                && !current.equals(last)
-                && !ordering.isExempt(last)
-                && (last == null || !last.inDelayedBatch);
+                && (current.retainedAtDestination || !replayed.contains(current.topic));
+    }
+
+    private Message last(String topic) {
+        return (replayed.contains(topic) ? lastRetained : lastDelivered).get(topic);
+    }
+
+    private @Nullable String whyNotLast(Message current) {
+        Message last = last(current.topic);
+        if (current.excuse != null) {
+            return current.excuse;
+        }
+        if (current.mayBeLostFromLog) {
+            return "the power failed with queue.sync = os";
+        }
+        if (last == null || last.equals(current)) {
+            return null;
+        }
+        if (last.inDelayedBatch) {
+            return "a delayed batch without receipts overwrote it";
+        }
+        return ordering.isExempt(last) ? "a message that may be late overwrote it" : null;
     }
 
     int size() {

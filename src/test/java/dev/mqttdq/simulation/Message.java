@@ -59,8 +59,10 @@ final class Message {
 
     int receptions;
 
-    /** A crash or a disk fault of a batching sender may have kept it from the messages for a replay. */
-    boolean mayLackCopy;
+    /** Why it may be missing from the messages for a replay; null if it may not. */
+    @Nullable
+    String mayLackCopy;
+
     /** Its queue has exceeded the limit while it waited there. */
     boolean overLimit;
     /** A copy of it was in a batch without receipts that later ones may have passed. */

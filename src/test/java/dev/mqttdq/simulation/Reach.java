@@ -5,6 +5,7 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** How much of the traffic each invariant has checked, and which rare events have occurred, in one run or several. */
 final class Reach {
@@ -20,7 +21,11 @@ final class Reach {
         /** Each message that the receiver of a batched link stores. */
         RECEIVED_ONCE(0.97),
         /** Each settlement that a checkpoint has recorded. */
-        COUNTED(0.99);
+        COUNTED(0.99),
+        /** Each message in the period of a replay that reports success. */
+        REPLAYED(0.95),
+        /** Each retained topic at the end of a run, on a route that keeps order. */
+        LAST_VALUE(0.95);
 
         /** The share that must be checked. It leaves room for one seed in which an exemption covers most messages. */
         final double minimumShare;
@@ -73,7 +78,15 @@ final class Reach {
         exemptChecked(invariant, reason);
     }
 
-    /** The same for an event that was counted as checked. */
+    /** Either of these. */
+    void count(Invariant invariant, @Nullable String exemption) {
+        checked(invariant);
+        if (exemption != null) {
+            exemptChecked(invariant, exemption);
+        }
+    }
+
+    /** An exemption for an event that was counted as checked. */
     void exemptChecked(Invariant invariant, String reason) {
         exemptions.computeIfAbsent(invariant, any -> new TreeMap<>()).merge(reason, 1L, Long::sum);
     }
@@ -110,7 +123,7 @@ final class Reach {
             exemptions
                     .getOrDefault(invariant, Map.of())
                     .forEach((reason, exempt) ->
-                            report.append("  %.1f %% %s%n".formatted(100.0 * exempt / count, reason)));
+                            report.append("  %.2f %% %s%n".formatted(100.0 * exempt / count, reason)));
         });
         return report.append("Events: ").append(events).toString();
     }

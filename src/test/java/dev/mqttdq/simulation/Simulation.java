@@ -92,7 +92,7 @@ final class Simulation {
                     && probes.values().stream().allMatch(sent -> sent.stream().anyMatch(one -> one.deliveries > 0));
         }
         hosts.all().forEach(Host::compareAllCounters);
-        ledger.runEnded();
+        ledger.runEnded(retained());
         if (!overwritten().isEmpty()) {
             throw new AssertionError("an older value has replaced " + overwritten() + " at the destination");
         }
@@ -106,9 +106,12 @@ final class Simulation {
     }
 
     private List<Message> overwritten() {
+        return retained().stream().filter(ledger::isOverwritten).toList();
+    }
+
+    private List<Message> retained() {
         return Stream.of(world.local, world.remote)
                 .flatMap(broker -> broker.retained().stream())
-                .filter(ledger::isOverwritten)
                 .toList();
     }
 

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /** The faults that justify each status of a bridge. A status that blames anything else would mislead the operator. */
 final class StatusCauses {
@@ -17,26 +18,34 @@ final class StatusCauses {
     /** A silent link is noticed after a keep-alive, and a status may describe the last five minutes. */
     private static final Duration MEMORY = Duration.ofMinutes(8);
 
-    private static final Map<String, Predicate<Fault>> CAUSES = new LinkedHashMap<>();
+    private static final Map<Pattern, Predicate<Fault>> CAUSES = new LinkedHashMap<>();
 
     static {
         // A power failure can leave a page unreadable.
-        CAUSES.put(
-                "cannot store messages", fault -> fault.affectsStorage() || fault == LEASE_LOSS || fault.cutsPower());
-        CAUSES.put("Expected bridge workers are missing", fault -> fault.affectsStorage() || fault == LEASE_LOSS);
-        CAUSES.put("No instance runs this bridge", fault -> fault == LEASE_LOSS || fault.affectsStorage());
-        CAUSES.put("Paused by an operator", fault -> fault == PAUSE);
-        CAUSES.put("The remote refuses some messages", fault -> fault == DENIED_TOPIC || fault == BATCH_LIMIT);
-        CAUSES.put("refused the subscription", fault -> false);
-        CAUSES.put("Messages run in a loop", fault -> false);
-        CAUSES.put("Draining for scale-down", fault -> false);
-        CAUSES.put("Cluster aggregation is partial", fault -> false);
-        CAUSES.put("The connection to the remote is unstable", StatusCauses::closesConnections);
-        CAUSES.put("The receiver does not confirm the batches", fault -> true);
-        CAUSES.put("the remote has acknowledged none", fault -> true);
+        add("cannot store messages", fault -> fault.affectsStorage() || fault == LEASE_LOSS || fault.cutsPower());
+        add(
+                "Expected bridge workers are missing(?!: cannot read)",
+                fault -> fault.affectsStorage() || fault == LEASE_LOSS);
+        add(
+                "Expected bridge workers are missing: cannot read",
+                fault -> fault.affectsStorage() || fault == LEASE_LOSS || fault.cutsPower());
+        add("No instance runs this bridge", fault -> fault == LEASE_LOSS || fault.affectsStorage());
+        add("Paused by an operator", fault -> fault == PAUSE);
+        add("The remote refuses some messages", fault -> fault == DENIED_TOPIC || fault == BATCH_LIMIT);
+        add("refused the subscription", fault -> false);
+        add("Messages run in a loop", fault -> false);
+        add("Draining for scale-down", fault -> false);
+        add("Cluster aggregation is partial", fault -> false);
+        add("The connection to the remote is unstable", StatusCauses::closesConnections);
+        add("The receiver does not confirm the batches", fault -> true);
+        add("the remote has acknowledged none", fault -> true);
     }
 
     private StatusCauses() {}
+
+    private static void add(String regex, Predicate<Fault> causes) {
+        CAUSES.put(Pattern.compile(regex), causes);
+    }
 
     private static boolean closesConnections(Fault fault) {
         return !fault.name().startsWith("CONSUMER") && fault != PAUSE && fault != Fault.REPLAY && fault != DENIED_TOPIC;
@@ -45,8 +54,8 @@ final class StatusCauses {
     /** The part of a status that no recent fault explains. */
     static Optional<String> unexplained(String status, FaultHistory faults) {
         return CAUSES.entrySet().stream()
-                .filter(cause -> status.contains(cause.getKey()) && !faults.within(MEMORY, cause.getValue()))
-                .map(Map.Entry::getKey)
+                .filter(cause -> cause.getKey().matcher(status).find() && !faults.within(MEMORY, cause.getValue()))
+                .map(cause -> cause.getKey().pattern())
                 .findFirst();
     }
 }
