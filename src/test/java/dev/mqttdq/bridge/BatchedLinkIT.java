@@ -91,15 +91,6 @@ class BatchedLinkIT {
         local.close();
     }
 
-    private JsonNode bridge(String name) {
-        return service.json("/bridges")
-                .path("bridges")
-                .valueStream()
-                .filter(bridge -> bridge.path("name").asString().equals(name))
-                .findFirst()
-                .orElseThrow();
-    }
-
     @Test
     void restoresMessagesExactlyAndTheDocumentedReadersUnpackThem(@TempDir Path directory) throws Exception {
         MqttProperties properties = new MqttProperties();
@@ -184,10 +175,10 @@ class BatchedLinkIT {
             assertThat(log.firstArrivals("hq/site-1/devices/noise")).isSorted().doesNotContain(50L);
             assertThat(log.duplicates()).isZero();
         }
-        await().until(() -> bridge("up").at("/drop_by_reason/packet_too_large").asInt(0) == 1);
-        assertThat(bridge("up").at("/batches/bytes_after").asLong())
+        await().until(() -> service.bridge("up").at("/drop_by_reason/packet_too_large").asInt(0) == 1);
+        assertThat(service.bridge("up").at("/batches/bytes_after").asLong())
                 .isPositive()
-                .isLessThan(bridge("up").at("/batches/bytes_before").asLong());
+                .isLessThan(service.bridge("up").at("/batches/bytes_before").asLong());
         assertThat(service.management("/actuator/prometheus").body())
                 .containsPattern("mqtt_dq_bridge_batches_sent_total\\{[^}]*bridge=\"up\"[^}]*} [1-9]");
         deleteDeadLetters("up");

@@ -29,15 +29,6 @@ class ReverseProxiesIT {
     @TempDir
     Path directory;
 
-    private static JsonNode bridge(ServiceProcess service, String name) {
-        return service.json("/bridges")
-                .path("bridges")
-                .valueStream()
-                .filter(bridge -> bridge.path("name").asString().equals(name))
-                .findFirst()
-                .orElseThrow();
-    }
-
     /** With MQTT 3.1.1, mosquitto would acknowledge the denied messages. */
     @Test
     @RequiresPrograms("haproxy")
@@ -63,7 +54,7 @@ class ReverseProxiesIT {
                 Publisher.publishAll(local, 5, 1, "data/allowed");
 
                 service.status().await("up", stats -> stats.publish() >= 5);
-                assertThat(bridge(service, "up").path("proto_ver").asString()).isEqualTo("v5");
+                assertThat(service.bridge("up").path("proto_ver").asString()).isEqualTo("v5");
                 assertThat(service.status()
                                 .await(
                                         "up",
@@ -108,7 +99,7 @@ class ReverseProxiesIT {
 
                 await().atMost(PATIENCE)
                         .untilAsserted(() -> assertThat(
-                                        bridge(service, "longer").path("warnings"))
+                                        service.bridge("longer").path("warnings"))
                                 .anySatisfy(warning -> assertThat(
                                                 warning.path("kind").asString())
                                         .isEqualTo("idle_timeout")));

@@ -79,10 +79,7 @@ final class Site implements AutoCloseable {
         }
 
         JsonNode bridge(String bridge) {
-            return bridges().stream()
-                    .filter(one -> one.path("name").asString().equals(bridge))
-                    .findFirst()
-                    .orElseThrow(() -> new AssertionError("no bridge " + bridge));
+            return process().bridge(bridge);
         }
 
         List<JsonNode> queues() {

@@ -32,33 +32,13 @@ final class BatchNetwork implements AutoCloseable {
 
     private static final int LOCAL_PORT = 1883;
 
-    @EnableIntegration
-    static class Integration {}
-
-    private record FixedConfiguration(Configuration current) implements ActiveConfiguration {
-
-        @Override
-        public boolean isComplete() {
-            return true;
-        }
-
-        @Override
-        public void whenComplete(Runnable task) {
-            task.run();
-        }
-
-        /** A script changes the configuration by restarting. */
-        @Override
-        public void addListener(ConfigurationListener listener) {}
-    }
-
     final RelayBroker cloud = new RelayBroker();
 
     private final Random random = new Random(1);
     private final Scheduler scheduler = new Scheduler(random);
     private final Link uplink = new Link(scheduler, cloud, Duration.ofMillis(20));
     private final AnnotationConfigApplicationContext context =
-            new AnnotationConfigApplicationContext(Integration.class);
+            new AnnotationConfigApplicationContext(Simulator.Flows.class);
     private final LogCapture logs = new LogCapture(scheduler, new Trace(scheduler));
     private final List<Node> nodes = new ArrayList<>();
     private final Path directory;
@@ -134,16 +114,7 @@ final class BatchNetwork implements AutoCloseable {
             platform = process;
             Engine engine = new SimulatedDisk(create(name), create("links-" + ++starts), random)
                     .engine(configuration, scheduler.clock());
-            bridges = BridgeAssembly.of(
-                    new FixedConfiguration(configuration),
-                    engine,
-                    new PartitionQueues(
-                            engine.logs(), scheduler.clock(), scheduler::nanoTime, () -> process, Runnable::run),
-                    new Flows(context.getBean(IntegrationFlowContext.class)),
-                    new Network(process),
-                    scheduler::nanoTime,
-                    scheduler.clock());
-            bridges.lifecycle().start();
+            bridges = ScriptedBridges.start(configuration, engine, process, scheduler, context);
             run(Duration.ofSeconds(5));
         }
 

@@ -30,23 +30,6 @@ final class GatewaySite implements AutoCloseable {
 
     private static final int LOCAL_PORT = 1883;
 
-    private record FixedConfiguration(Configuration current) implements ActiveConfiguration {
-
-        @Override
-        public boolean isComplete() {
-            return true;
-        }
-
-        @Override
-        public void whenComplete(Runnable task) {
-            task.run();
-        }
-
-        /** A test changes the configuration by restarting. */
-        @Override
-        public void addListener(ConfigurationListener listener) {}
-    }
-
     private final Random random = new Random(1);
     final Scheduler scheduler = new Scheduler(random);
 
@@ -63,7 +46,7 @@ final class GatewaySite implements AutoCloseable {
 
     private final Link loopback = new Link(scheduler, local, Duration.ofMillis(1));
     private final AnnotationConfigApplicationContext context =
-            new AnnotationConfigApplicationContext(ScriptedSite.Integration.class);
+            new AnnotationConfigApplicationContext(Simulator.Flows.class);
     private final LogCapture logs = new LogCapture(scheduler, new Trace(scheduler));
     private final Path directory;
     private @Nullable SimulatedPlatform platform;
@@ -91,16 +74,7 @@ final class GatewaySite implements AutoCloseable {
         platform = process;
         Engine engine = new SimulatedDisk(data, Files.createTempDirectory(directory, "links"), random)
                 .engine(configuration, scheduler.clock());
-        bridges = BridgeAssembly.of(
-                new FixedConfiguration(configuration),
-                engine,
-                new PartitionQueues(
-                        engine.logs(), scheduler.clock(), scheduler::nanoTime, () -> process, Runnable::run),
-                new Flows(context.getBean(IntegrationFlowContext.class)),
-                new Network(process),
-                scheduler::nanoTime,
-                scheduler.clock());
-        bridges.lifecycle().start();
+        bridges = ScriptedBridges.start(configuration, engine, process, scheduler, context);
     }
 
     void run(Duration duration) {

@@ -35,26 +35,6 @@ final class ScriptedSite implements AutoCloseable {
     /** Longer than the reconnect back-off and the waits of a restore. */
     private static final Duration QUIET_TIME = Duration.ofMinutes(2);
 
-    @EnableIntegration
-    static class Integration {}
-
-    private record FixedConfiguration(Configuration current) implements ActiveConfiguration {
-
-        @Override
-        public boolean isComplete() {
-            return true;
-        }
-
-        @Override
-        public void whenComplete(Runnable task) {
-            task.run();
-        }
-
-        /** A script changes the configuration by restarting. */
-        @Override
-        public void addListener(ConfigurationListener listener) {}
-    }
-
     private final Random random = new Random(1);
     private final Scheduler scheduler = new Scheduler(random);
 
@@ -64,7 +44,7 @@ final class ScriptedSite implements AutoCloseable {
 
     private final Link loopback = new Link(scheduler, local, Duration.ofMillis(1));
     private final AnnotationConfigApplicationContext context =
-            new AnnotationConfigApplicationContext(Integration.class);
+            new AnnotationConfigApplicationContext(Simulator.Flows.class);
     private final LogCapture logs = new LogCapture(scheduler, new Trace(scheduler));
     private final Path directory;
     private int starts;
@@ -95,16 +75,7 @@ final class ScriptedSite implements AutoCloseable {
         platform = process;
         Engine engine =
                 new SimulatedDisk(data(), create("links-" + ++starts), random).engine(configuration, scheduler.clock());
-        bridges = BridgeAssembly.of(
-                new FixedConfiguration(configuration),
-                engine,
-                new PartitionQueues(
-                        engine.logs(), scheduler.clock(), scheduler::nanoTime, () -> process, Runnable::run),
-                new Flows(context.getBean(IntegrationFlowContext.class)),
-                new Network(process),
-                scheduler::nanoTime,
-                scheduler.clock());
-        bridges.lifecycle().start();
+        bridges = ScriptedBridges.start(configuration, engine, process, scheduler, context);
     }
 
     void run() {

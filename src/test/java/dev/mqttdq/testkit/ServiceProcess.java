@@ -78,6 +78,16 @@ public final class ServiceProcess implements AutoCloseable {
         return parse(get(path));
     }
 
+    /** The entry of one bridge in {@code GET /bridges}. */
+    public JsonNode bridge(String name) {
+        return json("/bridges")
+                .path("bridges")
+                .valueStream()
+                .filter(bridge -> bridge.path("name").asString().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("no bridge " + name));
+    }
+
     /** {@code GET} on the management port, such as {@code /actuator/health}, with the login. */
     public HttpResponse<String> management(String path) {
         return exchange(authorized(request(managementPort, path)).GET());
