@@ -131,13 +131,6 @@ final class Bridge implements Running {
         replays = delivered == null
                 ? null
                 : new Replays(name, delivered, new ReplayTarget(this, partitions, context), runtime);
-        if (replays != null) {
-            replays.delivered()
-                    .noteEarlierGaps(
-                            new StoredGaps(context.engine().catalog(), context.nanoTime()).read(settings),
-                            counters.queue().publish() > 0,
-                            partitions.present());
-        }
         DirectChannel channel = new DirectChannel();
         IntegrationFlow sending = IntegrationFlow.from(channel)
                 .handle(new RemotePublisher(), endpoint -> endpoint.advice(new RetryAdvice()))

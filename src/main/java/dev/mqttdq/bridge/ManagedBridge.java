@@ -14,8 +14,10 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Drainable;
 import dev.mqttdq.lifecycle.Managed;
 import dev.mqttdq.lifecycle.UnitState;
+import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.Ownership;
 import java.util.List;
 import java.util.Objects;
@@ -39,6 +41,7 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
     private final Predicate<BridgeSettings> coupled;
     private final BridgeContext context;
     private final BridgeCounters counters;
+    private final MissingCopies missingCopies;
     private final Trend trend = new Trend();
     private volatile Configuration configuration;
     private volatile LogId directory;
@@ -61,6 +64,7 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
         this.configuration = configuration;
         this.context = context;
         counters = new BridgeCounters(name, context.meters(), context.nanoTime());
+        missingCopies = new MissingCopies(name, context);
         directory = ownDirectory();
         state = new UnitState(context.engine().catalog(), directory, counters.queue());
         // Status messages connect before any bridge runs.
@@ -92,6 +96,7 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
         configuration = next;
         if (!ownDirectory().equals(directory) && (isWanted() || isRetired())) {
             counters.leftBehind();
+            missingCopies.leftBehind();
             directory = ownDirectory();
         }
         renew();
@@ -249,6 +254,7 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
         new StoredSelections(context.engine().catalog())
                 .save(name, subscription().wanted());
         OrphanCopies.savePeriod(settings(), context.engine().catalog());
+        missingCopies.opening(settings(), directory);
         return BridgePartitions.open(settings(), directory, context, counters.queue());
     }
 
@@ -278,7 +284,12 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
         // With a shared catalog, another instance may have found one since.
         restoreConnectionLimits();
         String node = configuration.cluster().enabled() ? configuration.nodeName() : null;
+        long gapMillis = missingCopies.starting(settings(), open.delivered() != null);
         Bridge bridge = new Bridge(settings(), subscription(), node, open, counters, context, lease());
+        Replays replays = bridge.replays();
+        if (replays != null) {
+            replays.delivered().noteEarlierGap(gapMillis);
+        }
         bridge.pause(state.isPaused());
         return bridge;
     }
@@ -303,7 +314,12 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
         }
         // Counted first, because a failed deletion leaves an unknown rest. The next start counts what it finds.
         counters.purged();
-        context.engine().bridgeLogs().delete(directory);
+        BridgeLogs logs = context.engine().bridgeLogs();
+        if (logs.exists(directory)) {
+            missingCopies.purging(() -> logs.delete(directory));
+        } else {
+            logs.delete(directory);
+        }
         return true;
     }
 

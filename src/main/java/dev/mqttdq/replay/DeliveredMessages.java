@@ -144,37 +144,9 @@ public final class DeliveredMessages {
         return notKept.sum();
     }
 
-    /**
-     * Finds out what is missing from before this start. Call it before the bridge delivers.
-     *
-     * @param savedGapMillis what {@link #gapMillis} returned in an earlier run
-     * @param published whether the bridge has delivered messages in this process
-     * @param backlog its partitions, which show whether it may have done so in an earlier one
-     */
-    public void noteEarlierGaps(long savedGapMillis, boolean published, List<PartitionQueue> backlog) {
-        long now = clock.millis();
-        keepingSinceMillis = Math.min(savedGapMillis, now);
-        CompletableFuture<Boolean> delivered = backlog.stream()
-                .map(DeliveredMessages::hasRemovedAny)
-                .reduce(
-                        CompletableFuture.completedFuture(published),
-                        (one, other) -> one.thenCombine(other, Boolean::logicalOr));
-        var unused = partition.endOffset().thenAcceptBoth(delivered, (end, earlier) -> {
-            if (end == 0 && earlier) {
-                keepingSinceMillis = now;
-            }
-        });
-    }
-
-    /** A partition that cannot be read may have. */
-    private static CompletableFuture<Boolean> hasRemovedAny(PartitionQueue queue) {
-        return queue.endOffset()
-                .thenCombine(queue.browse(0, 1, 1), DeliveredMessages::startsAfterZero)
-                .exceptionally(unreadable -> true);
-    }
-
-    private static boolean startsAfterZero(long end, List<StoredMessage> oldest) {
-        return (oldest.isEmpty() ? end : oldest.get(0).offset()) > 0;
+    /** Copies from before this time are missing. It may lie ahead, and then counts as now. */
+    public void noteEarlierGap(long millis) {
+        keepingSinceMillis = Math.min(millis, clock.millis());
     }
 
     /** The last time before which a delivered message got no copy; 0 if there is none. */
@@ -187,10 +159,11 @@ public final class DeliveredMessages {
         return partition
                 .endOffset()
                 .thenCompose(end -> partition.browse(0, 1, 1).thenApply(oldest -> {
+                    boolean evicted = (oldest.isEmpty() ? end : oldest.get(0).offset()) > 0;
                     long keptFrom = oldest.isEmpty()
                             ? clock.millis()
                             : oldest.get(0).message().arrivedAtMillis();
-                    return Math.max(gapMillis(), startsAfterZero(end, oldest) ? keptFrom : 0);
+                    return Math.max(gapMillis(), evicted ? keptFrom : 0);
                 }));
     }
 

@@ -215,7 +215,7 @@ class ReplaysTest {
     @Test
     void keepsEvictingWhileTheGapCannotBeSaved() {
         saved = new CompletableFuture<>();
-        replays.delivered().noteEarlierGaps(START, false, List.of());
+        replays.delivered().noteEarlierGap(START);
         replays.watchSpace();
         await().until(() -> !savedGaps.isEmpty());
 
@@ -227,7 +227,7 @@ class ReplaysTest {
 
     @Test
     void aGapThatWasSavedAheadEndsWithTheRestart() {
-        replays.delivered().noteEarlierGaps(START + 60_000, false, List.of());
+        replays.delivered().noteEarlierGap(START + 60_000);
 
         assertThat(replays.delivered().completeFromMillis().join()).isEqualTo(START);
     }

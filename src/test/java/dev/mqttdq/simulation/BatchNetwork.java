@@ -5,14 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.bridge.BridgeAssembly;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.reload.ActiveConfiguration;
-import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.reload.ConfigurationSources;
-import dev.mqttdq.lifecycle.Flows;
-import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.store.disk.log.SimulatedDisk;
 import dev.mqttdq.store.engine.Engine;
-import dev.mqttdq.store.partition.PartitionQueues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -24,8 +19,6 @@ import java.util.Random;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
-import org.springframework.integration.config.EnableIntegration;
-import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
 /** Several processes of the service around one cloud broker, each with a local broker of its own, in virtual time. */
 final class BatchNetwork implements AutoCloseable {

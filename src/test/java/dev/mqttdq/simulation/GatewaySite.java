@@ -5,14 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.bridge.BridgeAssembly;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.reload.ActiveConfiguration;
-import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.reload.ConfigurationSources;
-import dev.mqttdq.lifecycle.Flows;
-import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.store.disk.log.SimulatedDisk;
 import dev.mqttdq.store.engine.Engine;
-import dev.mqttdq.store.partition.PartitionQueues;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +16,6 @@ import java.util.Random;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
-import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
 /** The production bridges with a remote behind a {@link BrokerGateway}, in virtual time. */
 final class GatewaySite implements AutoCloseable {

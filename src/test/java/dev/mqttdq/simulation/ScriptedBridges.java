@@ -33,7 +33,12 @@ final class ScriptedBridges {
 
     private ScriptedBridges() {}
 
-    static BridgeAssembly start(Configuration configuration, Engine engine, SimulatedPlatform process, Scheduler scheduler, ApplicationContext context) {
+    static BridgeAssembly start(
+            Configuration configuration,
+            Engine engine,
+            SimulatedPlatform process,
+            Scheduler scheduler,
+            ApplicationContext context) {
         BridgeAssembly bridges = BridgeAssembly.of(
                 new FixedConfiguration(configuration),
                 engine,

@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.bridge.BridgeAssembly;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.reload.ActiveConfiguration;
-import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.reload.ConfigurationSources;
-import dev.mqttdq.lifecycle.Flows;
-import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.replay.ReplayProgress;
+import dev.mqttdq.replay.ReplayRange;
+import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.disk.log.SimulatedDisk;
 import dev.mqttdq.store.engine.Engine;
-import dev.mqttdq.store.partition.PartitionQueues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -23,8 +22,6 @@ import java.util.Random;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
-import org.springframework.integration.config.EnableIntegration;
-import org.springframework.integration.dsl.context.IntegrationFlowContext;
 import org.springframework.util.FileSystemUtils;
 
 /** The production bridges between two {@link ScriptedBroker}s, for a test that scripts one scenario in virtual time. */
@@ -97,6 +94,17 @@ final class ScriptedSite implements AutoCloseable {
             bridges.operations().resume(bridge);
         }
         run();
+    }
+
+    /** Replays the last hour, and returns how that ended. */
+    ReplayProgress replay(String bridge) {
+        long now = scheduler.clock().millis();
+        Replays replays = bridges.operations().replays(bridge).orElseThrow();
+        assertThat(replays.start(
+                        new ReplayRange(now - Duration.ofHours(1).toMillis(), now, new TopicFilter("#")), null))
+                .isTrue();
+        run();
+        return replays.progress();
     }
 
     void hangStorage(Duration duration) {
