@@ -414,8 +414,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <forkCount>2</forkCount>
-          <!-- Those of the store take longest: first, so that nobody waits for one of them at the end. -->
-          <runOrder>reversealphabetical</runOrder>
+          <!-- ArchitectureTest comes first and short tests last, so that no fork waits for the other at the end. -->
+          <runOrder>alphabetical</runOrder>
           <!-- A green run says how many tests ran; what they printed stands beside the reports. -->
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <statelessTestsetInfoReporter implementation="org.apache.maven.plugin.surefire.extensions.junit5.JUnit5StatelessTestsetInfoReporter">

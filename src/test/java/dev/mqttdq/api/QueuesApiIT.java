@@ -17,6 +17,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 class QueuesApiIT {
 
     @Test
+    @Tag("slow")
     void keepsQueuesAndOptionsOverARestart(@TempDir Path data) throws Exception {
         try (RunningService service = new RunningService(data)) {
             HttpResponse<String> created = service.http().send("POST", "/api/v5/queues", """

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
@@ -23,6 +24,7 @@ class StructuredLogIT {
             """;
 
     @Test
+    @Tag("slow")
     void carryTheBridgesNameAsAField(@TempDir Path directory) throws Exception {
         Path partition = Files.createDirectories(directory.resolve("data/emqx_bridge_mqtt_dq/to-cloud/0"));
         // Damaged, so that the thread of the partition has something to say.

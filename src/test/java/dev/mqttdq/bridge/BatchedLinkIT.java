@@ -175,7 +175,8 @@ class BatchedLinkIT {
             assertThat(log.firstArrivals("hq/site-1/devices/noise")).isSorted().doesNotContain(50L);
             assertThat(log.duplicates()).isZero();
         }
-        await().until(() -> service.bridge("up").at("/drop_by_reason/packet_too_large").asInt(0) == 1);
+        await().until(() ->
+                service.bridge("up").at("/drop_by_reason/packet_too_large").asInt(0) == 1);
         assertThat(service.bridge("up").at("/batches/bytes_after").asLong())
                 .isPositive()
                 .isLessThan(service.bridge("up").at("/batches/bytes_before").asLong());

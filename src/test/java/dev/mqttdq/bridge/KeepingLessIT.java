@@ -13,6 +13,7 @@ import dev.mqttdq.testkit.TestBroker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ class KeepingLessIT {
             IntStream.range(0, 500).mapToObj(topic -> "site/" + topic).toArray(String[]::new);
 
     @Test
+    @Tag("slow")
     void dropsAndCountsMessagesThatAreNotToBeStored(@TempDir Path directory) {
         try (TestBroker local = TestBroker.started();
                 TestBroker remote = TestBroker.started();

@@ -78,6 +78,7 @@ class ReconfigurationIT {
     }
 
     @Test
+    @Tag("slow")
     void changesOneBridgeUnderLoadWithoutAffectingTheOther() {
         toA.refuse();
         start(bridge("a", "old/${topic}", ""), bridge("b", "b/${topic}", ""));

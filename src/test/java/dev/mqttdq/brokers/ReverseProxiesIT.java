@@ -16,7 +16,6 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.JsonNode;
 
 /** The service with a remote behind real nginx and HAProxy. */
 @Tag("system")
@@ -98,8 +97,7 @@ class ReverseProxiesIT {
                         });
 
                 await().atMost(PATIENCE)
-                        .untilAsserted(() -> assertThat(
-                                        service.bridge("longer").path("warnings"))
+                        .untilAsserted(() -> assertThat(service.bridge("longer").path("warnings"))
                                 .anySatisfy(warning -> assertThat(
                                                 warning.path("kind").asString())
                                         .isEqualTo("idle_timeout")));

@@ -41,6 +41,7 @@ class DrainCommandIT {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
     @Test
+    @Tag("slow")
     void waitsForTheServiceAndReportsTheBacklogWithoutThePassword() {
         try (TestBroker local = TestBroker.started();
                 TestBroker remote = TestBroker.started();

@@ -46,6 +46,7 @@ class PackagedJarIT {
     }
 
     @Test
+    @Tag("slow")
     void watchesItsConfigMapDiscoversPeersAndChecksItsStatefulSetBeforeDraining() throws IOException {
         int absent = Ports.free();
         api.start().serve(absent).scale(1);

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +44,7 @@ class TokenLoginIT {
     private Path directory;
 
     @Test
+    @Tag("slow")
     void everyConnectionRenewsItsTokenWithoutReconnecting() throws IOException {
         Path file = Files.writeString(directory.resolve("token"), "valid-1\n");
         try (EmbeddedBroker broker = EmbeddedBroker.startedWith(authenticator);
