@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.ingress.EnqueueCounter;
@@ -152,10 +153,14 @@ final class OrphanDrains {
                             session, null, target, context.engine().catalog(), runtime);
                     unbatcher.start();
                 }
+                // The bridge may return with batches, whose receiver recognizes a duplicate only by its stream.
+                List<String> streams = partitions.stream()
+                        .map(partition -> BatchHeader.newStreamId(context.network().random()))
+                        .toList();
                 flow = new InboundFlow(
                         name + "-orphan",
                         session,
-                        unbatcher == null ? InboundFlow.Target.of(partitions, enqueued) : unbatcher.intake(),
+                        unbatcher == null ? InboundFlow.Target.of(partitions, streams::get, enqueued) : unbatcher.intake(),
                         new InboundFlow.Context(context.flows(), context.sessions(), runtime));
             } catch (RuntimeException e) {
                 close();

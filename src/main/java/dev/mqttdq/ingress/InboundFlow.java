@@ -47,12 +47,7 @@ public final class InboundFlow {
      */
     public record Target(List<PartitionChannel> channels, EnqueueCounter enqueued, long maxPendingBytes) {
 
-        /** Partitions that are selected by topic. */
-        public static Target of(List<? extends PartitionQueue> partitions, EnqueueCounter enqueued) {
-            return of(partitions, index -> null, enqueued);
-        }
-
-        /** The same with a {@linkplain PartitionChannel#of stream ID} for each partition. */
+        /** Partitions that are selected by topic, each with its {@linkplain PartitionChannel#of stream ID}. */
         public static Target of(
                 List<? extends PartitionQueue> partitions,
                 IntFunction<@Nullable String> streams,

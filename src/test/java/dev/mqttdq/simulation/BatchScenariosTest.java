@@ -50,10 +50,12 @@ class BatchScenariosTest {
     }
 
     private Node sender(String name, String settings) {
-        return network.start(
-                name,
-                "remote = cloud, filter_topic = \"d/#\", remote_topic = \"${topic}\", batch { topic = \"batches/%s\", receipts = true }, %s"
-                        .formatted(name, settings));
+        return network.start(name, sending(name) + settings);
+    }
+
+    private static String sending(String name) {
+        return "remote = cloud, filter_topic = \"d/#\", remote_topic = \"${topic}\", batch { topic = \"batches/%s\", receipts = true }, "
+                .formatted(name);
     }
 
     /** Publishes numbered messages with this many incompressible bytes at once. */
@@ -93,6 +95,28 @@ class BatchScenariosTest {
 
     private void loseNothing() {
         network.cloud.loses = (clientId, message) -> false;
+    }
+
+    @Test
+    void messagesStoredWhileTheBridgeWasRemovedArriveOnceAcrossARestart() {
+        Node hub = network.start("hub", RECEIVER);
+        Node site = sender("site", "");
+        site.stop();
+        List<String> sent = burst(site, "d/1", 5, 8);
+        site.start("");
+        network.run(ofMinutes(1));
+        site.stop();
+        String returned = "bridges.site { " + sending("site") + " }";
+        network.cloud.loses = (clientId, message) -> Receipt.isTopic(message.topic());
+        site.start(returned);
+        network.runUntil(ofMinutes(1), () -> hub.bridge().counts().publish() == 5);
+        site.stop();
+
+        loseNothing();
+        site.start(returned);
+        network.runUntil(ofMinutes(1), () -> site.bridge().counts().publish() == 5);
+
+        assertThat(hub.local.values("site/#")).isEqualTo(sent);
     }
 
     @Test
