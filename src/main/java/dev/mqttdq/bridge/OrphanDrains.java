@@ -155,12 +155,15 @@ final class OrphanDrains {
                 }
                 // The bridge may return with batches, whose receiver recognizes a duplicate only by its stream.
                 List<String> streams = partitions.stream()
-                        .map(partition -> BatchHeader.newStreamId(context.network().random()))
+                        .map(partition ->
+                                BatchHeader.newStreamId(context.network().random()))
                         .toList();
                 flow = new InboundFlow(
                         name + "-orphan",
                         session,
-                        unbatcher == null ? InboundFlow.Target.of(partitions, streams::get, enqueued) : unbatcher.intake(),
+                        unbatcher == null
+                                ? InboundFlow.Target.of(partitions, streams::get, enqueued)
+                                : unbatcher.intake(),
                         new InboundFlow.Context(context.flows(), context.sessions(), runtime));
             } catch (RuntimeException e) {
                 close();

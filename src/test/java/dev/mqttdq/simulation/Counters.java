@@ -37,14 +37,21 @@ final class Counters {
 
     void settled(Message message) {
         settled++;
-        settledAfterDelivery += message.isPassedOn() ? 1 : 0;
+        settledAfterDelivery += mayCountAsDelivered(message) ? 1 : 0;
+    }
+
+    private static boolean mayCountAsDelivered(Message message) {
+        return message.isPassedOn() || message.dropUndone;
     }
 
     /** @param unit null for the queue of a removed bridge */
     void recorded(@Nullable Object unit, Message message) {
         Recorded recorded = byUnit.computeIfAbsent(unit, any -> new Recorded());
         recorded.all++;
-        recorded.drops += message.isPassedOn() ? 0 : 1;
+        recorded.drops += mayCountAsDelivered(message) ? 0 : 1;
+        if (message.dropUndone && !message.isPassedOn()) {
+            reach.exemptChecked(Invariant.COUNTED, "a crash undid its drop, and a receipt may cover its position");
+        }
         recorded.uncompared++;
     }
 

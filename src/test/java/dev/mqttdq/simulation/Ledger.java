@@ -146,7 +146,12 @@ final class Ledger {
 
     /** The service has written it to a connection. */
     void sent(Message message) {
-        if (message.attempts++ == 0) {
+        message.attempts++;
+        inFlight(message);
+    }
+
+    void inFlight(Message message) {
+        if (message.firstSentAt == 0) {
             message.firstSentAt = scheduler.nanoTime();
         }
     }
@@ -314,15 +319,20 @@ final class Ledger {
             if (message.route.equals(route)
                     && message.completedAt > Math.max(0, now - period.toNanos()) + SYNCED.toNanos()
                     && message.completedAt < now - SYNCED.toNanos()) {
-                exemptions.put(
-                        message,
-                        Optional.ofNullable(message.excuse)
-                                .or(() -> Optional.ofNullable(message.mayLackCopy))
-                                .or(() -> Optional.of(AROUND_FAULT)
-                                        .filter(any -> duplicates.maySettlementBeUndone(message))));
+                exemptions.put(message, message.copied ? Optional.empty() : whyNoCopy(message));
             }
         }
         return exemptions;
+    }
+
+    private Optional<String> whyNoCopy(Message message) {
+        return Optional.ofNullable(message.excuse)
+                .or(() -> Optional.ofNullable(message.mayLackCopy))
+                .or(() -> Optional.of(AROUND_FAULT).filter(any -> duplicates.maySettlementBeUndone(message)));
+    }
+
+    void copied(String host, Message message) {
+        message.copied |= routes.apply(message.route).host().equals(host);
     }
 
     void retainedAtDestination(Message message) {
@@ -359,6 +369,8 @@ final class Ledger {
     void settled(Message message, PartitionLog log) {
         trace.add(message.route + " settled " + message);
         Route route = routes.apply(message.route);
+        message.settlements++;
+        message.dropUndone = route.batched() && route.receipts() && message.settlements > message.writes;
         counters(message.route).settled(message);
         if (route.batched()) {
             if (mayLoseWrites(route.host())) {
@@ -400,7 +412,7 @@ final class Ledger {
             dropped(message, Event.GIVEN_UP);
         } else if (replaceable && newest.id > message.id) {
             // Recovery has found an interrupted append. Whatever its QoS, the value that replaces another must arrive.
-            newest.guaranteed = true;
+            message.needsSuccessor = true;
             dropped(message, Event.REPLACED);
         } else {
             // A second copy may replace the first, and a redelivery a newer message that the source will resend too.
@@ -611,7 +623,16 @@ final class Ledger {
 
     /** Of the first so many messages, those that still have to be delivered. */
     List<Message> pending(int first) {
-        return messages.subList(0, first).stream().filter(Message::isPending).toList();
+        return messages.subList(0, first).stream()
+                .filter(message -> message.isPending() || (message.needsSuccessor && !hasSuccessor(message)))
+                .toList();
+    }
+
+    private boolean hasSuccessor(Message replaced) {
+        return messages.subList(replaced.id + 1, messages.size()).stream()
+                .anyMatch(newer -> newer.topic.equals(replaced.topic)
+                        && newer.written
+                        && (newer.deliveries > 0 || newer.excuse != null));
     }
 
     long deliveredCount() {

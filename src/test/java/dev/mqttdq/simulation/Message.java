@@ -40,6 +40,7 @@ final class Message {
     /** How often the service has written it to a connection. */
     int attempts;
 
+    /** When it was first in flight; 0 until then. */
     long firstSentAt;
 
     /** When the destination last refused it; 0 if it never did. */
@@ -62,6 +63,18 @@ final class Message {
     /** Why it may be missing from the messages for a replay; null if it may not. */
     @Nullable
     String mayLackCopy;
+
+    /** An append of unknown outcome has replaced it, so a newer message of its topic must arrive. */
+    boolean needsSuccessor;
+
+    /** How often its route has settled it. */
+    int settlements;
+
+    /** A sender with receipts has settled one copy twice. If it dropped that first, the receiver confirms it as a duplicate. */
+    boolean dropUndone;
+
+    /** Its bridge has stored a copy for a replay. */
+    boolean copied;
 
     /** Its queue has exceeded the limit while it waited there. */
     boolean overLimit;

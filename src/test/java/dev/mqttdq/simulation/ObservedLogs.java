@@ -6,6 +6,7 @@ import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.LogStore;
 import dev.mqttdq.store.engine.PartitionLog;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -82,7 +83,7 @@ final class ObservedLogs implements LogStore {
         }
         open.add(log);
         if (id.location().endsWith("delivered")) {
-            return log;
+            return intercepted((proxy, method, arguments) -> callAtCopies(log, method, arguments));
         }
         String parent = Path.of(id.location()).getParent().getFileName().toString();
         String owner = parent.equals("message_queues") ? Scenario.QUEUE : parent;
@@ -91,10 +92,30 @@ final class ObservedLogs implements LogStore {
         if (observed.isQueue()) {
             ledger.queueOpened();
         }
-        return (PartitionLog) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {PartitionLog.class},
-                (proxy, method, arguments) -> call(observed, method, arguments));
+        return intercepted((proxy, method, arguments) -> call(observed, method, arguments));
+    }
+
+    private PartitionLog intercepted(InvocationHandler handler) {
+        return (PartitionLog)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {PartitionLog.class}, handler);
+    }
+
+    private static Object invoke(PartitionLog log, Method method, Object[] arguments) throws Throwable {
+        try {
+            return method.invoke(log, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        }
+    }
+
+    private Object callAtCopies(PartitionLog log, Method method, Object[] arguments) throws Throwable {
+        Object result = invoke(log, method, arguments);
+        if (method.getName().equals("append") && alive.getAsBoolean()) {
+            for (Object append : (List<?>) arguments[0]) {
+                ledger.copied(host, ledger.of(((Append) append).message().payload()));
+            }
+        }
+        return result;
     }
 
     private Object call(Observed observed, Method method, Object[] arguments) throws Throwable {
@@ -189,12 +210,7 @@ final class ObservedLogs implements LogStore {
         if (method.getName().equals("close")) {
             open.remove(observed.log);
         }
-        Object result;
-        try {
-            result = method.invoke(observed.log, arguments);
-        } catch (InvocationTargetException e) {
-            throw e.getCause();
-        }
+        Object result = invoke(observed.log, method, arguments);
         if (method.getName().equals("append") && !observed.deadLetters && alive.getAsBoolean()) {
             for (Object append : (List<?>) arguments[0]) {
                 ledger.receivedByListener(ledger.of(((Append) append).message().payload()));

@@ -43,6 +43,7 @@ import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
 import org.springframework.integration.endpoint.MessageProducerSupport;
+import org.springframework.messaging.support.InterceptableChannel;
 
 /** One process of the service, from its start to its end: the production managers, store and MQTT client on simulated resources. */
 final class SimulatedService implements ActiveConfiguration {
@@ -111,6 +112,9 @@ final class SimulatedService implements ActiveConfiguration {
 
         @Override
         public synchronized IntegrationFlowRegistration outbound(String name, IntegrationFlow flow, Object channel) {
+            if (channel instanceof InterceptableChannel sending) {
+                sending.addInterceptor(new InFlightWatch(world.ledger));
+            }
             return super.outbound(flowPrefix() + name, flow, channel);
         }
 
