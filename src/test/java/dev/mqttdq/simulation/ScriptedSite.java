@@ -46,6 +46,7 @@ final class ScriptedSite implements AutoCloseable {
     private final Path directory;
     private int starts;
     private int crashes;
+    private boolean diskExhausted;
     private @Nullable SimulatedPlatform platform;
     private @Nullable BridgeAssembly bridges;
 
@@ -56,6 +57,14 @@ final class ScriptedSite implements AutoCloseable {
     void start(String settings) {
         begin(settings);
         run();
+    }
+
+    /** Starts and stops a process whose writes fail for lack of space. */
+    void runOnFullDisk(String settings) {
+        diskExhausted = true;
+        start(settings);
+        stop();
+        diskExhausted = false;
     }
 
     /** Starts a process. The settings need not name the servers of {@code local} and {@code remotes.cloud}. */
@@ -70,8 +79,9 @@ final class ScriptedSite implements AutoCloseable {
         SimulatedPlatform process =
                 new SimulatedPlatform(scheduler, random, port -> port == LOCAL_PORT ? loopback : uplink);
         platform = process;
-        Engine engine =
-                new SimulatedDisk(data(), create("links-" + ++starts), random).engine(configuration, scheduler.clock());
+        SimulatedDisk disk = new SimulatedDisk(data(), create("links-" + ++starts), random);
+        disk.setExhausted(diskExhausted);
+        Engine engine = disk.engine(configuration, scheduler.clock());
         bridges = ScriptedBridges.start(configuration, engine, process, scheduler, context);
     }
 

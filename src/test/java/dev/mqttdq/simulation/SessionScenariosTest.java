@@ -162,6 +162,21 @@ class SessionScenariosTest {
         site.runUntil(() -> site.cloud.clientIds().contains("mqtt-dq-cloud.down"));
     }
 
+    /** The disk cannot record that the filter is unsubscribed. The other bridge keeps the session present. */
+    @ParameterizedTest
+    @ValueSource(strings = {"bridges.down.enable = false", "bridges.down.filter_topic = changed", ""})
+    void receivesAfterAChangeOnAFullDiskIsReverted(String changeOrRemoval) {
+        String others = SHARED + replaying("v4", 1) + down("other", "other");
+        String settings = others + down("down", "\"cmd/#\"");
+        site.start(settings);
+        site.stop();
+
+        site.runOnFullDisk(changeOrRemoval.isEmpty() ? others : settings + changeOrRemoval);
+        site.start(settings);
+
+        assertReceives();
+    }
+
     private void assertReceives() {
         site.cloud.publish("cmd/door", "close");
         site.run();

@@ -60,7 +60,7 @@ final class EarlierFilters {
             store.confirmOnly(subscription);
             return;
         }
-        if (!store.mayUnsubscribe()) {
+        if (!store.mayUnsubscribe() || !store.revoke(subscription.clientId(), filters)) {
             round.schedule(POLL, () -> unsubscribe(round));
             return;
         }

@@ -57,7 +57,8 @@ public final class SessionCleanup {
         needed.forEach(this::cancel);
         brokers.forEach((server, broker) -> {
             for (String clientId : sessions.others(needed, server)) {
-                if (candidates.contains(clientId)) {
+                // A failed write schedules the next call.
+                if (candidates.contains(clientId) && sessions.revoke(clientId, sessions.filters(clientId))) {
                     attempts.computeIfAbsent(clientId, id -> end(id, broker)).start();
                 }
             }

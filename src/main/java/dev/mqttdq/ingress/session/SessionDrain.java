@@ -21,6 +21,8 @@ final class SessionDrain {
 
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(1);
 
+    private static final String UNSAVED = "cannot unsubscribe until the broker sessions are saved";
+
     private final LocalSubscription subscription;
     private final SessionStore store;
     private final Intake intake;
@@ -35,7 +37,14 @@ final class SessionDrain {
 
     void begin(Round round) {
         store.leaving(subscription);
-        unsubscribe(round, true);
+        // A session that subscribes on each connection does not rely on its stored grants, and need not wait for the
+        // disk.
+        if (store.revoke(subscription.clientId(), store.earlierFilters(subscription))
+                || !subscription.resubscribingReplays(round.connack().features().version())) {
+            unsubscribe(round, true);
+        } else {
+            round.retry(UNSAVED, BackOff.STEADY, () -> begin(round));
+        }
     }
 
     private void unsubscribe(Round round, boolean first) {

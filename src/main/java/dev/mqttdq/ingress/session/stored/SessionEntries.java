@@ -81,6 +81,11 @@ public final class SessionEntries {
         return shared.retry() && mainSaved;
     }
 
+    /** Whether all changes are durable. A shared catalog writes later, and must not be retried by a former owner. */
+    boolean ensureSaved() {
+        return catalog.isShared() || retry();
+    }
+
     long modifications() {
         return main.modifications() + shared.modifications();
     }

@@ -299,6 +299,21 @@ public final class SessionStore {
         return earlierFilters(subscription);
     }
 
+    /**
+     * Marks these filters as not granted, before they are unsubscribed or their session is ended.
+     *
+     * @return false if that is not durable yet; a restart could then rely on a subscription that no longer exists
+     */
+    public synchronized boolean revoke(String key, Collection<String> filters) {
+        List<String> lines = new ArrayList<>(lines(key));
+        if (lines.size() > BRIDGE + 1) {
+            lines.subList(BRIDGE + 1, lines.size())
+                    .replaceAll(line -> filters.contains(filter(line)) ? UNCONFIRMED + filter(line) : line);
+            put(key, lines);
+        }
+        return entries.ensureSaved();
+    }
+
     /** Records that the session has exactly the configured filters. */
     public synchronized void confirmOnly(LocalSubscription subscription) {
         save(subscription, subscribed(subscription));
