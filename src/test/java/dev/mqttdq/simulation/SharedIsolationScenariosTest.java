@@ -95,6 +95,23 @@ class SharedIsolationScenariosTest {
         }
     }
 
+    /** Each control is sent at a reconnect, so a retry that does not wait for its acknowledgement would always spoil it. */
+    @ParameterizedTest
+    @CsvSource({"0, 10", "1, 10", "2, 5", "3, 7", "4, 12"})
+    void twoPoisonMessagesAreFoundWithRareControlsOnASlowLink(int seed, int secondsBetweenControls) {
+        try (PublishingSite site = new PublishingSite(seed, SLOW.multipliedBy(2))) {
+            Outbound bridge = site.start(bridge("a", 1));
+            bridge.append(DENIED + 0, 0, Qos.AT_LEAST_ONCE);
+            bridge.append(DENIED + 1, 1, Qos.AT_LEAST_ONCE);
+            for (int i = 0; i < 7 && bridge.dropped().size() < 2; i++) {
+                site.run(Duration.ofSeconds(secondsBetweenControls));
+                bridge.append("ok/1", i, Qos.AT_LEAST_ONCE);
+            }
+
+            assertThat(bridge.dropped()).containsExactlyInAnyOrder(DENIED + 0, DENIED + 1);
+        }
+    }
+
     @Test
     void theTestsOfAnotherBridgeDoNotLengthenTheReconnectDelay() {
         try (PublishingSite site = new PublishingSite(1, Duration.ofMillis(20))) {

@@ -257,7 +257,8 @@ public final class PoisonDetector {
             sameTopicTried = true;
             return State.SAME_TOPIC_CONTROL;
         }
-        if (now - lastFailure < delay()) {
+        // Another connector may have a control in flight, which a retry would spoil on a shared connection.
+        if (now - lastFailure < delay() || now - stateSince < Math.min(DIRECTLY, 2 * suspect.nanosToClose)) {
             return state;
         }
         return skippedTopics.isEmpty() ? State.RETRY : State.SIMILAR_CONTROL;
