@@ -128,6 +128,9 @@ final class PartitionRecovery {
     void open(Segments segments) {
         asideBytes = directory.asideBytes();
         Map.Entry<Long, SegmentFile> last = directory.segments().lastEntry();
+        if (last == null && !journalDamaged) {
+            passOverJournalGaps();
+        }
         JournalRecovery journal = new JournalRecovery(directory, salvage, journaled, settled, recordedEnd);
         Block open = journal.recover(last == null ? null : last.getValue());
         acknowledgedEnd = Math.max(recordedEnd, journal.endOffset());
@@ -157,6 +160,16 @@ final class PartitionRecovery {
         // The next write replaces both files.
         unreadable.forget(directory.journal());
         unreadable.forget(directory.path().resolve(PartitionDirectory.SETTLED));
+    }
+
+    /** The batches that an intact journal lacks were written to a segment, which was then deleted on a full disk. */
+    private void passOverJournalGaps() {
+        for (long offset : journaled.keySet()) {
+            Long next = journaled.higherKey(offset);
+            if (next != null && next > offset + 1) {
+                passOver(offset + 1, next);
+            }
+        }
     }
 
     /** Takes over a segment, salvaging it if necessary, and returns its end offset. */

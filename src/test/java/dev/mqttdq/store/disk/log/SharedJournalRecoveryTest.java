@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -342,6 +343,24 @@ class SharedJournalRecoveryTest {
         int created = steps.indexOf("create " + new PartitionDirectory(partition(0), disk).segment(0));
         assertThat(created).isNotNegative();
         assertThat(steps.get(created + 1)).isEqualTo("fsync " + partition(0));
+    }
+
+    /** A large batch bypasses the journal, so the journal has a gap that only the deleted segment filled. */
+    @Test
+    void theRecordsOfASegmentThatWasDeletedOnAFullDiskAreNotCountedAsLost() throws IOException {
+        new QueueLayout(bridge(), disk).prepare(1);
+        PartitionLog before = open(partition(0), PLAIN);
+        List.of(3, 200, 3).forEach(count -> append(before, count));
+        crash();
+        Files.delete(new PartitionDirectory(partition(0), disk).segment(0));
+
+        PartitionLog log = open(partition(0), PLAIN);
+
+        assertThat(LongStream.range(0, log.endOffset())
+                        .filter(offset -> !log.settled().contains(offset)))
+                .contains(203L, 204L, 205L)
+                .allMatch(offset -> log.read(offset) instanceof PartitionLog.Intact);
+        assertThat(log.problem()).isNull();
     }
 
     /** Records the changes of directories, and their fsyncs. */
