@@ -331,6 +331,13 @@ final class Ledger {
                 .or(() -> Optional.of(AROUND_FAULT).filter(any -> duplicates.maySettlementBeUndone(message)));
     }
 
+    /** A retained value that a bridge sends again gets no copy, even if the bridge has missed the original. */
+    void restored(Message message) {
+        if (message.completedAt == 0) {
+            message.mayLackCopy = "it was restored as a retained value";
+        }
+    }
+
     void copied(String host, Message message) {
         message.copied |= routes.apply(message.route).host().equals(host);
     }
@@ -495,6 +502,9 @@ final class Ledger {
         if (message.deliveries > 0) {
             require(!faults.isEmpty() || isRepeated(message), "%s was duplicated although nothing had failed", message);
         } else if (route.ordered()) {
+            if (route.queue() && message.writes > 1 && isTooOld(message, route)) {
+                ordering.mayBeLate(message, "its first copy expired, and the source sent it again");
+            }
             Message newer = ordering.firstDelivery(message);
             require(newer == null, "%s was delivered after %s", message, newer);
         }

@@ -163,12 +163,14 @@ final class ObservedLogs implements LogStore {
                                 .toList()
                 : List.of();
         if (name.equals("append") && !observed.deadLetters && alive.getAsBoolean()) {
-            ((List<?>) arguments[0])
-                    .stream()
-                            .map(Append.class::cast)
-                            .filter(append -> Append.isReplayed(append.key()))
-                            .forEach(append ->
-                                    ledger.replayed(ledger.of(append.message().payload())));
+            for (int i = 0; i < appended.size(); i++) {
+                String key = ((Append) ((List<?>) arguments[0]).get(i)).key();
+                if (Append.isReplayed(key)) {
+                    ledger.replayed(appended.get(i));
+                } else if (Append.isRestored(key)) {
+                    ledger.restored(appended.get(i));
+                }
+            }
         }
         if (!observed.deadLetters && alive.getAsBoolean()) {
             appended.forEach(observed.isReceiver() ? ledger::receiving : ledger::appending);

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
 /**
@@ -66,7 +67,13 @@ final class Simulation {
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(
                     "Seed %d: %s%nRepeat it with: bench/simulate --seed %d%n%n%s%n%s%n%s"
-                            .formatted(seed, e.getMessage(), seed, world.sizes, world.scenario, world.trace),
+                            .formatted(
+                                    seed,
+                                    NestedExceptionUtils.getMostSpecificCause(e).getMessage(),
+                                    seed,
+                                    world.sizes,
+                                    world.scenario,
+                                    world.trace),
                     e);
         }
     }
