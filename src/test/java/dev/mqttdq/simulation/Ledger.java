@@ -319,7 +319,11 @@ final class Ledger {
             if (message.route.equals(route)
                     && message.completedAt > Math.max(0, now - period.toNanos()) + SYNCED.toNanos()
                     && message.completedAt < now - SYNCED.toNanos()) {
-                exemptions.put(message, message.copied ? Optional.empty() : whyNoCopy(message));
+                if (message.settledLate && message.firstSentAt < now - period.toNanos()) {
+                    exemptions.put(message, Optional.of("a disk fault delayed its settlement into the period"));
+                } else {
+                    exemptions.put(message, message.copied ? Optional.empty() : whyNoCopy(message));
+                }
             }
         }
         return exemptions;
@@ -392,6 +396,7 @@ final class Ledger {
                 && message.completedAt == 0
                 && !(route.keepsLatest() && newestWritten.get(message.topic).id > message.id)) {
             message.completedAt = scheduler.nanoTime();
+            message.settledLate = isStorageImpaired(route.host());
             if (isTooOld(message, route) || isOverflowing(route, log)) {
                 message.mayLackCopy = "a limit may have dropped it before its acknowledgement";
             }

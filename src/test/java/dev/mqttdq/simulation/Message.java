@@ -78,6 +78,8 @@ final class Message {
 
     /** Its queue has exceeded the limit while it waited there. */
     boolean overLimit;
+    /** Its settlement may have waited for the disk, long after the acknowledgement. */
+    boolean settledLate;
     /** A copy of it was in a batch without receipts that later ones may have passed. */
     boolean inDelayedBatch;
 
