@@ -160,7 +160,7 @@ class WorkersIT {
                                 .willTopic("answers/will")
                                 .willQoS(MqttQoS.AT_LEAST_ONCE)
                                 .willMessage("gone".getBytes(StandardCharsets.UTF_8)))) {
-            worker.send(publish("answers/1", 7));
+            worker.send(publish("answers/1", MqttQoS.AT_LEAST_ONCE, 7));
             worker.next(MqttMessageType.PUBACK);
             assertThat(WireClient.text(reader.nextPublish())).isEqualTo("answer");
 
@@ -169,9 +169,9 @@ class WorkersIT {
         }
     }
 
-    private static MqttPublishMessage publish(String topic, int packetId) {
+    private static MqttPublishMessage publish(String topic, MqttQoS qos, int packetId) {
         return new MqttPublishMessage(
-                new MqttFixedHeader(MqttMessageType.PUBLISH, false, MqttQoS.AT_LEAST_ONCE, false, 0),
+                new MqttFixedHeader(MqttMessageType.PUBLISH, false, qos, false, 0),
                 new MqttPublishVariableHeader(topic, packetId, MqttProperties.NO_PROPERTIES),
                 Unpooled.wrappedBuffer("answer".getBytes(StandardCharsets.UTF_8)));
     }
@@ -198,5 +198,26 @@ class WorkersIT {
                     .isTrue();
             assertThat(again.nextPublish().variableHeader().topicName()).isEqualTo("session/t");
         }
+    }
+
+    @Test
+    void aResumedSessionCompletesAnInterruptedQos2Exchange() {
+        try (WireClient first = resuming()) {
+            first.send(publish("answers/2", MqttQoS.EXACTLY_ONCE, 5));
+            first.next(MqttMessageType.PUBREC);
+
+            try (WireClient again = resuming()) {
+                again.sendHex("62 02 00 05");
+                assertThat(again.next().fixedHeader().messageType()).isEqualTo(MqttMessageType.PUBCOMP);
+            }
+        }
+    }
+
+    private WireClient resuming() {
+        return WireClient.connected(
+                node.listenerPort(),
+                connect -> connect.protocolVersion(MqttVersion.MQTT_3_1_1)
+                        .cleanSession(false)
+                        .clientId("talker"));
     }
 }

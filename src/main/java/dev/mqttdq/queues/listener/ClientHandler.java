@@ -151,9 +151,9 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         }
     }
 
-    /** Handles PUBREL, the second half of the QoS 2 flow. */
+    /** Handles PUBREL, the second half of the QoS 2 flow. In a resumed session, an earlier connection may have sent the PUBREC. */
     private void released(int packetId) {
-        if (received.remove(packetId)) {
+        if (received.remove(packetId) || session != null) {
             answer(reply(MqttMessageType.PUBCOMP, packetId, PubAck.SUCCESS));
         } else {
             violated(Disconnect.PROTOCOL_ERROR, "unexpected PUBREL");
