@@ -42,6 +42,8 @@ final class Ledger {
 
     private static final String AROUND_FAULT = "it was settled around a crash or disk fault";
 
+    private static final String DISABLED = "its bridge was disabled";
+
     final Reach reach = new Reach();
     final FaultHistory faults;
 
@@ -73,6 +75,8 @@ final class Ledger {
 
     private final Map<String, Receptions> receptions = new HashMap<>();
 
+    private long sentOfDisabledBridges;
+
     Ledger(Scheduler scheduler, Trace trace, Function<String, Route> routes) {
         this.scheduler = scheduler;
         this.trace = trace;
@@ -93,7 +97,7 @@ final class Ledger {
         messages.add(message);
         ordering.published(message);
         if (purging.contains(route)) {
-            message.excuse("its bridge was disabled");
+            message.excuse(DISABLED);
         } else if (routes.apply(route).limitsSize() && bytes > Scenario.MAX_PACKET_BYTES) {
             message.excuse("exceeds max_packet_size");
         }
@@ -139,6 +143,7 @@ final class Ledger {
     void sentBySource(Message message, boolean redelivery) {
         duplicates.mayStoreAgain(message);
         counters(message.route).sentBySource();
+        sentOfDisabledBridges += DISABLED.equals(message.excuse) ? 1 : 0;
         if (redelivery) {
             reach.occurred(Event.REDELIVERY_BY_SOURCE);
         }
@@ -253,7 +258,12 @@ final class Ledger {
         purging.add(route);
         messages.stream()
                 .filter(message -> message.route.equals(route) && message.deliveries == 0)
-                .forEach(message -> message.excuse("its bridge was disabled"));
+                .forEach(message -> message.excuse(DISABLED));
+    }
+
+    /** In a shared session, another bridge receives these messages and counts them as unmatched. */
+    long sentOfDisabledBridges() {
+        return sentOfDisabledBridges;
     }
 
     void subscribedAgain(String route) {

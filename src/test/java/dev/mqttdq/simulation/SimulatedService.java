@@ -37,7 +37,6 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
@@ -281,6 +280,10 @@ final class SimulatedService implements ActiveConfiguration {
                 : bridges.lifecycle().all().get(name);
     }
 
+    private static long drops(BridgeSnapshot bridge, String reason) {
+        return bridge.counts().dropByReason().getOrDefault(reason, 0L);
+    }
+
     private Status status(BridgeSnapshot bridge) {
         return new Status(
                 unit(bridge.name()),
@@ -288,9 +291,9 @@ final class SimulatedService implements ActiveConfiguration {
                 bridge.local() == BridgeSnapshot.Local.SUBSCRIBED,
                 bridge.counts().publish(),
                 bridge.counts().drop(),
-                Stream.of("purged", "corrupt")
-                        .mapToLong(reason -> bridge.counts().dropByReason().getOrDefault(reason, 0L))
-                        .sum(),
+                drops(bridge, "purged")
+                        + drops(bridge, "corrupt")
+                        + Math.min(drops(bridge, "unmatched"), world.ledger.sentOfDisabledBridges()),
                 bridge.counts().enqueue() - bridge.counts().dequeue(),
                 bridge.inflight() + bridge.backlog(),
                 bridge.name() + " " + bridge.status() + ": " + bridge.statusReason());

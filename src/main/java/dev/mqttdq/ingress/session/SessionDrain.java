@@ -37,8 +37,7 @@ final class SessionDrain {
 
     void begin(Round round) {
         store.leaving(subscription);
-        // A session that subscribes on each connection does not rely on its stored grants, and need not wait for the
-        // disk.
+        // Only a session that relies on its stored grants has to wait for the disk.
         if (store.revoke(subscription.clientId(), store.earlierFilters(subscription))
                 || !subscription.resubscribingReplays(round.connack().features().version())) {
             unsubscribe(round, true);
