@@ -71,7 +71,8 @@ final class Duplicates {
         for (int i = 0; i < account.inFlight.size(); i++) {
             if (account.inFlight.get(i) != connection) {
                 if (account.inFlight.remove(i) == NO_CONNECTION && sameConnection) {
-                    reach.exemptChecked(Invariant.NO_DUPLICATE, "its bridge stopped before the acknowledgement");
+                    reach.exemptChecked(
+                            Invariant.NO_DUPLICATE, "its bridge or queue stopped before the acknowledgement");
                 }
                 account.inFlight.add(connection);
                 reach.occurred(Event.RETRY_AFTER_RECONNECT);

@@ -480,6 +480,13 @@ final class Ledger {
         }
     }
 
+    /** The queue runs again after it lost its lease. It could not settle what its consumers have acknowledged since then. */
+    void queueTakenBack() {
+        messages.stream()
+                .filter(message -> message.route.equals(Scenario.QUEUE))
+                .forEach(duplicates::abandonDeliveries);
+    }
+
     /** These settlements may never be durable. A sender then repeats its batch, but that is no cause for a duplicate behind the receiver. */
     void settlementsUnrecorded(String host, List<Message> unrecorded) {
         for (Message message : unrecorded) {

@@ -33,6 +33,7 @@ final class ObservedLogs implements LogStore {
     private final BooleanSupplier alive;
     private final SimulatedOwnership ownership;
     private final List<PartitionLog> open = new ArrayList<>();
+    private SimulatedOwnership.@Nullable Term queueTerm;
 
     /**
      * @param unit the bridge or queue that counts its settlements
@@ -91,6 +92,10 @@ final class ObservedLogs implements LogStore {
                 log, owner, units.apply(owner), id.location().endsWith("dead"), ownership.term(), new ArrayList<>());
         if (observed.isQueue()) {
             ledger.queueOpened();
+            if (queueTerm != null && queueTerm.isLost()) {
+                ledger.queueTakenBack();
+            }
+            queueTerm = observed.term;
         }
         return intercepted((proxy, method, arguments) -> call(observed, method, arguments));
     }
