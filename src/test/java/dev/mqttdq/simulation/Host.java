@@ -236,8 +236,9 @@ final class Host {
 
     /** Whether the route has been paused for this long, with working storage. */
     boolean isPausedFor(String route, Duration duration) {
-        return world.scheduler.nanoTime() - duration.toNanos()
-                > Math.max(storageHangsUntil, pausedSince.getOrDefault(route, Long.MAX_VALUE));
+        return !world.ledger.isStorageImpaired(name)
+                && world.scheduler.nanoTime() - duration.toNanos()
+                        > Math.max(storageHangsUntil, pausedSince.getOrDefault(route, Long.MAX_VALUE));
     }
 
     void shutDown() {

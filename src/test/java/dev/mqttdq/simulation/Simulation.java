@@ -179,8 +179,9 @@ final class Simulation {
             ledger.reach.occurred(Reach.Event.LONG_PAUSE);
             ledger.require(
                     status.heldInMemory() == 0,
-                    "paused bridge %s holds messages that an operator cannot delete",
-                    route);
+                    "paused bridge %s holds %d messages that an operator cannot delete",
+                    route,
+                    status.heldInMemory());
         }
     }
 }
