@@ -62,9 +62,13 @@ public final class Throttling {
         return !longest.isZero();
     }
 
-    /** The longest delay since the throttling began; zero if there is none. */
-    public Duration delay() {
-        return longest;
+    /**
+     * How much longer a record may take from a producer to a consumer; zero without throttling. Each of them waits for its delay.
+     * After a burst, Kafka also answers fetches with no records until its average has fallen, and reports only short delays for that.
+     */
+    public Duration addedLatency() {
+        Duration delay = longest;
+        return delay.isZero() ? delay : delay.multipliedBy(2).plus(AFTERMATH);
     }
 
     /** Kafka creates one for each client. */

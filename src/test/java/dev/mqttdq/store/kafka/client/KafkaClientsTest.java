@@ -1,5 +1,8 @@
 package dev.mqttdq.store.kafka.client;
 
+import dev.mqttdq.store.kafka.ownership.Members;
+import java.util.Map;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -90,10 +93,27 @@ class KafkaClientsTest {
         throttling.observe(Duration.ofSeconds(1));
         now.set(Duration.ofSeconds(31).toNanos());
         throttling.observe(Duration.ZERO);
-        assertThat(throttling.delay()).hasSeconds(20);
+        assertThat(throttling.addedLatency()).hasSeconds(2 * 20 + 12);
 
         now.set(Duration.ofSeconds(33).toNanos());
         throttling.observe(Duration.ZERO);
         assertThat(throttling.isActive()).isFalse();
+        assertThat(throttling.addedLatency()).isZero();
+    }
+
+    @Test
+    void heartbeatsThatAQuotaWithholdsForItsWholeWindowAreNoOutage() {
+        AtomicLong now = new AtomicLong();
+        Throttling throttling = new Throttling(now::get);
+        Members members = new Members("self", () -> Duration.ofSeconds(6).plus(throttling.addedLatency()), now::get);
+        members.received(new Members.Heartbeat("self", "a", "a", 1, List.of(), Map.of(), false));
+
+        now.set(Duration.ofSeconds(12).toNanos());
+        assertThat(members.isConnected()).isFalse();
+        throttling.observe(Duration.ofMillis(200));
+        assertThat(members.isConnected()).isTrue();
+
+        now.set(Duration.ofSeconds(19).toNanos());
+        assertThat(members.isConnected()).isFalse();
     }
 }
