@@ -90,8 +90,7 @@ public final class KafkaEngine implements Engine, AutoCloseable {
         catalogWriter = new CatalogWriter(clients, topics, view, nanoTime);
         sender = new BestEffortWriter(clients, view);
         catalog = new KafkaCatalog(view, catalogWriter, sender, this::outage);
-        members = new Members(
-                instance, () -> settings.takeoverAfter().plus(throttling.addedLatency()), nanoTime);
+        members = new Members(instance, () -> settings.takeoverAfter().plus(throttling.addedLatency()), nanoTime);
         Timer commits = Timer.builder("mqtt_dq_engine_commit")
                 .description("Latency of Kafka transactions")
                 .register(meters);

@@ -1,8 +1,5 @@
 package dev.mqttdq.store.kafka.client;
 
-import dev.mqttdq.store.kafka.ownership.Members;
-import java.util.Map;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,11 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.store.kafka.KafkaTestEngines;
+import dev.mqttdq.store.kafka.ownership.Members;
 import dev.mqttdq.testkit.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.junit.jupiter.api.Test;
