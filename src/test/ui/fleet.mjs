@@ -21,6 +21,9 @@ try {
   assert.equal(new Set(tones).size, 5);
 
   await page.getByRole('button', {name: /^degraded/}).click();
+  // The page was opened without a route, and must stay when the next overview is rendered.
+  await page.waitForResponse(/\/bridges$/);
+  await page.waitForResponse(/\/bridges$/);
   await page.getByRole('button', {name: 'Dead letters'}).click();
   await page.waitForURL(/#\/fleet\?status=degraded&sort=-dead_letters$/);
   await page.reload();

@@ -26,7 +26,7 @@ const now = () => Date.now() / 1_000;
 /** "#/bridges/x" → ["bridges", "x"]; the overview: []. */
 function useRoute() {
   const read = () => location.hash.slice(1).split('?')[0].split('/').filter(part => part).map(decodeURIComponent);
-  const [route, setRoute] = useState(read);
+  const [, setRoute] = useState(read);
   useEffect(() => {
     const change = () => {
       setRoute(read());
@@ -35,7 +35,8 @@ function useRoute() {
     addEventListener('hashchange', change);
     return () => removeEventListener('hashchange', change);
   }, []);
-  return route;
+  // Not the state: history.replaceState changes the hash without an event.
+  return read();
 }
 
 /** Who opens something with the keyboard goes on there; who comes back, where it was opened. */
