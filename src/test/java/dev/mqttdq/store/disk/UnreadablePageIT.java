@@ -22,10 +22,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Makes the packaged service's reads of one page fail with EIO, through a preloaded library. */
 @Tag("slow")
+@EnabledOnOs(OS.LINUX)
 @RequiresPrograms({"mosquitto", "gcc"})
 class UnreadablePageIT {
 
@@ -33,6 +36,9 @@ class UnreadablePageIT {
 
     /** The messages of one block, which share a checksum. */
     private static final int BLOCK = 220;
+
+    /** The most messages of one commit, which share a checksum in a journal. They fill more than a page. */
+    private static final int COMMIT = 20;
 
     private final Mosquitto local = Mosquitto.started();
     private final Mosquitto remote = Mosquitto.started();
@@ -49,7 +55,7 @@ class UnreadablePageIT {
     }
 
     @Test
-    void aSegmentLosesOnlyThatPageAndCountsIt() throws Exception {
+    void aSegmentLosesOnlyTheBlocksOnThatPageAndCountsThem() throws Exception {
         ServiceProcess.Builder builder = service("queue.seg_bytes = 512KB");
         try (ServiceProcess service = builder.start().awaitReady()) {
             store(service, 10_000, 10_000);
@@ -57,19 +63,19 @@ class UnreadablePageIT {
         }
         failReads(builder, ".seg", 800);
 
-        assertTheRestArrives(builder, 10_000, 800);
+        assertTheRestArrives(builder, 10_000, 800, 2 * BLOCK);
     }
 
     @Test
-    void aSharedJournalLosesOnlyThatPageAfterACrash() throws Exception {
+    void aSharedJournalLosesOnlyTheCommitsOnThatPageAfterACrash() throws Exception {
         ServiceProcess.Builder builder = service("queue.commit_interval = 50ms");
         try (ServiceProcess service = builder.start().awaitReady()) {
-            store(service, 400, 20);
+            store(service, 400, COMMIT);
             service.kill();
         }
         failReads(builder, "shared-journal", 200);
 
-        assertTheRestArrives(builder, 400, 200);
+        assertTheRestArrives(builder, 400, 200, 2 * COMMIT);
     }
 
     private ServiceProcess.Builder service(String setting) {
@@ -97,7 +103,15 @@ class UnreadablePageIT {
 
     private void failReads(ServiceProcess.Builder builder, String fileSuffix, int message) throws Exception {
         Path library = directory.resolve("bad-page.so");
-        assertThat(Programs.succeeds("gcc", "-shared", "-fPIC", "-o", library.toString(), "src/test/c/bad-page.c"))
+        assertThat(Programs.succeeds(
+                        "gcc",
+                        "-Wall",
+                        "-Werror",
+                        "-shared",
+                        "-fPIC",
+                        "-o",
+                        library.toString(),
+                        "src/test/c/bad-page.c"))
                 .isTrue();
         Path file = fileWith(fileSuffix, message);
         builder.env("LD_PRELOAD", library.toString())
@@ -124,13 +138,13 @@ class UnreadablePageIT {
         return payload.find() ? payload.start() : -1;
     }
 
-    private void assertTheRestArrives(ServiceProcess.Builder builder, int stored, long unreadable) {
+    private void assertTheRestArrives(ServiceProcess.Builder builder, int stored, long unreadable, long maxLost) {
         link.accept();
         try (Subscriber cloud = Subscriber.to(remote, "#");
                 ServiceProcess service = builder.start().awaitReady()) {
             BridgeStats stats = service.status().await("up", now -> now.publish() + now.drop() == stored);
 
-            assertThat(stats.drop()).isBetween(1L, 2L * BLOCK);
+            assertThat(stats.drop()).isBetween(1L, maxLost);
             assertThat(stats.status()).isNotEqualTo("ok");
             assertThat(stats.reason()).contains("lost");
             assertThat(cloud.awaitDistinct((int) stats.publish()).firstArrivals("a/b"))
