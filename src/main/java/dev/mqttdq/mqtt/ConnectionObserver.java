@@ -21,6 +21,12 @@ public interface ConnectionObserver {
 
     default void ignoresPings(MqttConnection connection, boolean ignores) {}
 
+    default Qos0Confirmation qos0Confirmation() {
+        return Qos0Confirmation.WORKS;
+    }
+
+    default void observed(Qos0Confirmation evidence) {}
+
     /**
      * An accepted connection has ended. Returns the reason to report to its users.
      *

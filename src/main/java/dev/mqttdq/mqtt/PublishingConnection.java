@@ -39,6 +39,9 @@ public interface PublishingConnection extends MqttConnection {
     /** Asks the broker now to confirm the QoS 0 messages written so far, for a caller that cannot continue without that. */
     void confirmQos0();
 
+    /** False while the broker is known to respond to nothing that confirms a QoS 0 message. */
+    boolean canConfirmQos0();
+
     /** Whether no response can be expected yet: the oldest unacknowledged packet may be in transit, or reading is paused. */
     boolean isTransferring();
 

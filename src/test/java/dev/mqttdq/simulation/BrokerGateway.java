@@ -12,7 +12,9 @@ import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageType;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +41,9 @@ final class BrokerGateway implements Link.Server {
     BiFunction<Integer, String, Admission> admission = (version, clientId) -> Admission.ACCEPT;
 
     LoginLimit loginLimit = LoginLimit.NONE;
-    boolean dropsPings;
+
+    /** Packets that the broker never sees. */
+    final Set<MqttMessageType> dropped = EnumSet.noneOf(MqttMessageType.class);
 
     @Nullable
     Duration idleTimeout;
@@ -95,7 +99,7 @@ final class BrokerGateway implements Link.Server {
             for (MqttMessage packet; (packet = codec.readInbound()) != null; ) {
                 if (packet instanceof MqttConnectMessage connect) {
                     connect(connect);
-                } else if (!dropsPings || packet.fixedHeader().messageType() != MqttMessageType.PINGREQ) {
+                } else if (!dropped.contains(packet.fixedHeader().messageType())) {
                     forward(packet);
                 }
             }

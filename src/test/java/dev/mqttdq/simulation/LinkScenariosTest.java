@@ -4,6 +4,9 @@ import static dev.mqttdq.simulation.BrokerGateway.Admission.ACCEPT;
 import static dev.mqttdq.simulation.BrokerGateway.Admission.BAD_CLIENT_ID;
 import static dev.mqttdq.simulation.BrokerGateway.Admission.BAD_VERSION;
 import static dev.mqttdq.simulation.BrokerGateway.Admission.NOT_AUTHORIZED;
+import static io.netty.handler.codec.mqtt.MqttMessageType.PINGREQ;
+import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
+import static io.netty.handler.codec.mqtt.MqttMessageType.UNSUBSCRIBE;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -254,7 +257,7 @@ class LinkScenariosTest {
 
     @Test
     void showsIgnoredPingsUntilTheRemoteAnswersOne() throws IOException {
-        site.gateway.dropsPings = true;
+        site.gateway.dropped.add(PINGREQ);
         site.start(V2 + UP + "bridges.up.remote_qos = 0");
         awaitOk(ofSeconds(10), "up");
         site.local.publish("data/1", "reading");
@@ -264,13 +267,79 @@ class LinkScenariosTest {
         assertThat(site.connectionAttempts).as("the idle connection stays open").isOne();
         assertThat(warning("up", "pings_ignored")).isNotNull();
 
-        site.gateway.dropsPings = false;
+        site.gateway.dropped.clear();
         // A busy connection needs no keep-alive pings.
         site.runUntil(ofMinutes(6), () -> {
             site.local.publish("data/1", "reading");
             return warning("up", "pings_ignored") == null;
         });
         assertThat(site.connectionAttempts).isOne();
+    }
+
+    /** With a short timeout, the connection ends before an UNSUBSCRIBE is tried. */
+    @ParameterizedTest
+    @CsvSource({
+        "true, ''",
+        "true, remotes.cloud.connections = 1",
+        "true, remotes.cloud.clientid = device",
+        "false, bridges.up.ack_timeout_s = 5",
+        "false, bridges.up.keepalive_s = 5"
+    })
+    void usesQos1WhileNothingElseConfirmsAMessage(boolean dropsUnsubscribe, String setting) throws IOException {
+        site.gateway.dropped.add(PINGREQ);
+        if (dropsUnsubscribe) {
+            site.gateway.dropped.add(UNSUBSCRIBE);
+        }
+        site.start(V2 + UP + "bridges.up.remote_qos = 0\n" + setting);
+        awaitOk(ofSeconds(10), "up");
+        List<String> payloads =
+                IntStream.range(0, 110).mapToObj(Integer::toString).toList();
+        payloads.forEach(payload -> site.local.publish("data/1", payload));
+
+        site.runUntil(ofMinutes(2), () -> {
+            assertThat(String.valueOf(site.bridge("up").statusReason())).doesNotContain("data/1");
+            return site.bridge("up").counts().publish() == 110;
+        });
+        assertThat(site.cloud.values("data/1").stream().distinct()).isEqualTo(payloads);
+        assertThat(warning("up", "pings_ignored").message()).contains("published with QoS 1");
+
+        site.run(ofMinutes(10));
+        site.local.publish("data/2", "after an idle time");
+        // Idle connections time out, so the bridge may be in its reconnect back-off.
+        site.runUntil(ofSeconds(70), () -> site.bridge("up").counts().publish() == 111);
+        assertThat(site.cloud.qosLevels("data/2")).containsExactly(1);
+
+        site.gateway.dropped.clear();
+        site.runUntil(ofMinutes(6), () -> {
+            site.local.publish("data/1", "keeps the connection busy");
+            return warning("up", "pings_ignored") == null;
+        });
+        site.local.publish("data/3", "reading");
+        site.run(ofMinutes(2));
+        assertThat(site.cloud.qosLevels("data/3")).containsOnly(0);
+        assertThat(site.bridge("up").counts().publish())
+                .isEqualTo(site.bridge("up").counts().enqueue());
+    }
+
+    @Test
+    void keepsQos0OverALinkThatKeepsFallingSilent() throws IOException {
+        site.start(V2 + UP + "bridges.up { remote_qos = 0, connect_on_demand = false }");
+        awaitOk(ofSeconds(10), "up");
+
+        for (int outage = 1; outage <= 4; outage++) {
+            int readings = 8 * outage;
+            site.gateway.dropped.addAll(List.of(PUBLISH, PINGREQ, UNSUBSCRIBE));
+            IntStream.range(0, 8).forEach(topic -> site.local.publish("data/" + topic, "reading"));
+            site.run(ofSeconds(25));
+            site.gateway.closeAll();
+            site.gateway.dropped.clear();
+            site.runUntil(ofMinutes(2), () -> site.bridge("up").counts().publish() == readings);
+        }
+
+        for (int topic = 0; topic < 8; topic++) {
+            assertThat(site.cloud.qosLevels("data/" + topic)).containsOnly(0);
+        }
+        assertThat(warning("up", "pings_ignored")).isNull();
     }
 
     @Test

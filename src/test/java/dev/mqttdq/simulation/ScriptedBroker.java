@@ -90,6 +90,14 @@ final class ScriptedBroker implements Link.Server {
                 .toList();
     }
 
+    /** The QoS of each message that was published to a topic. */
+    List<Integer> qosLevels(String topic) {
+        return history.stream()
+                .filter(message -> message.topic.equals(topic))
+                .map(Published::qos)
+                .toList();
+    }
+
     Set<String> clientIds() {
         return Set.copyOf(sessions.keySet());
     }

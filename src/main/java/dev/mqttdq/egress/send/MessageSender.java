@@ -114,7 +114,7 @@ public final class MessageSender extends Sender implements Delivery.Owner {
         }
         if (isIdle() && !awaitsControl()) {
             StoredMessage copy = isolation.borrowedControl();
-            if (copy != null && outgoing(copy) instanceof Outgoing.Send send) {
+            if (copy != null && outgoing(copy, connection) instanceof Outgoing.Send send) {
                 sendControl(connection, send.publish());
             } else {
                 isolation.advance(now());
@@ -156,7 +156,7 @@ public final class MessageSender extends Sender implements Delivery.Owner {
         while (window.size() < limit && flow.hasRoom(now) && emptyFeeds < feeds.size()) {
             PartitionFeed feed = feeds.nextInTurn();
             boolean eligible = !onlySuspects || feed.hasSuspects();
-            emptyFeeds = eligible && takeNext(feed, deliveries, now) ? 0 : emptyFeeds + 1;
+            emptyFeeds = eligible && takeNext(feed, connection, deliveries, now) ? 0 : emptyFeeds + 1;
         }
         if (!deliveries.isEmpty()) {
             transmit(connection, limit == 1 && isolation.needsWholeConnection(), deliveries);
@@ -169,12 +169,12 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     }
 
     /** Returns whether the feed had a message, sent or not. */
-    private boolean takeNext(PartitionFeed feed, List<Delivery> deliveries, long now) {
+    private boolean takeNext(PartitionFeed feed, PublishingConnection connection, List<Delivery> deliveries, long now) {
         StoredMessage stored = feed.hasNext() && flow.acquire(now) ? isolation.nextAdmitted(feed) : null;
         if (stored == null) {
             return false;
         }
-        Outgoing outgoing = outgoing(stored);
+        Outgoing outgoing = outgoing(stored, connection);
         if (outgoing instanceof Outgoing.Impossible impossible) {
             outcomes().drop(feed, stored, impossible.reason(), 0, impossible.detail());
         } else if (outgoing instanceof Outgoing.Send send) {
@@ -194,13 +194,14 @@ public final class MessageSender extends Sender implements Delivery.Owner {
         return delivery;
     }
 
-    private Outgoing outgoing(StoredMessage stored) {
-        return Outgoing.of(
+    private Outgoing outgoing(StoredMessage stored, PublishingConnection connection) {
+        Outgoing outgoing = Outgoing.of(
                         context.forwarded(stored, settings),
                         settings,
                         limits,
                         context.runtime().wallClock().millis())
                 .forKey(stored.key());
+        return connection.canConfirmQos0() ? outgoing : outgoing.acknowledged(limits);
     }
 
     private void logDowngrade(OutboundPublish publish) {

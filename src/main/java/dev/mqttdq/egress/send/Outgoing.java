@@ -105,6 +105,21 @@ public sealed interface Outgoing {
         return this;
     }
 
+    /** Raises QoS 0 to QoS 1 where the remote's limits allow it. */
+    default Outgoing acknowledged(Connack limits) {
+        if (this instanceof Send send && send.publish.qos() == Qos.AT_MOST_ONCE) {
+            OutboundPublish publish = send.publish;
+            OutboundPublish raised = new OutboundPublish(
+                    publish.topic(),
+                    publish.payload(),
+                    Qos.AT_LEAST_ONCE.atMost(limits.maximumQos()),
+                    publish.retain(),
+                    publish.properties());
+            return raised.packetSize() > limits.maximumPacketSize() ? this : new Send(raised, send.lowered);
+        }
+        return this;
+    }
+
     /** Null unless the message has expired or is too old. */
     static @Nullable Impossible expiry(BridgeMessage message, BridgeSettings settings, long nowMillis) {
         if (message.unexpired(nowMillis).isEmpty()) {

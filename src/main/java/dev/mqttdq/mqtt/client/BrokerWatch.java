@@ -5,6 +5,7 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.Qos0Confirmation;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
@@ -62,6 +63,7 @@ final class BrokerWatch implements ConnectionObserver {
     private @Nullable LinkWarning substituteId;
 
     private int ignoringPings;
+    private Qos0Confirmation confirmation = Qos0Confirmation.WORKS;
 
     BrokerWatch(BrokerSettings broker, Network.IoThread ioThread, RandomGenerator random) {
         key = broker.key();
@@ -121,6 +123,18 @@ final class BrokerWatch implements ConnectionObserver {
             if (ignores) {
                 log(pingWarning());
             }
+        }
+    }
+
+    @Override
+    public synchronized Qos0Confirmation qos0Confirmation() {
+        return confirmation;
+    }
+
+    @Override
+    public synchronized void observed(Qos0Confirmation evidence) {
+        if (evidence == Qos0Confirmation.WORKS || evidence.compareTo(confirmation) > 0) {
+            confirmation = evidence;
         }
     }
 
@@ -202,7 +216,7 @@ final class BrokerWatch implements ConnectionObserver {
         if (timeout != null) {
             warnings.add(idleWarning(timeout));
         }
-        if (ignoringPings > 0) {
+        if (ignoringPings > 0 || confirmation == Qos0Confirmation.MISSING) {
             warnings.add(pingWarning());
         }
         if (substituteId != null) {
@@ -240,8 +254,10 @@ final class BrokerWatch implements ConnectionObserver {
     private LinkWarning pingWarning() {
         return new LinkWarning(
                 "pings_ignored",
-                called
-                        + " does not respond to PINGREQ, so UNSUBSCRIBE confirms QoS 0 messages and keeps the connection alive",
+                called + " does not respond to PINGREQ, so "
+                        + (confirmation == Qos0Confirmation.MISSING
+                                ? "QoS 0 messages are published with QoS 1 to confirm them, and idle connections time out"
+                                : "UNSUBSCRIBE confirms QoS 0 messages and keeps the connection alive"),
                 "Check the broker, and any gateway in front of it");
     }
 

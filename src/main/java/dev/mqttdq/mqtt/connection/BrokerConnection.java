@@ -243,6 +243,11 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     }
 
     @Override
+    public boolean canConfirmQos0() {
+        return pipeline().outbound.canConfirmQos0();
+    }
+
+    @Override
     public boolean isRateLimited() {
         return window().isRateLimited();
     }
@@ -308,7 +313,14 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     @Override
     public void abort() {
-        execute(() -> close(ConnectHandler::abort));
+        execute(() -> abort(true));
+    }
+
+    private void abort(boolean timedOut) {
+        if (pipeline != null) {
+            pipeline.outbound.closing(timedOut);
+        }
+        close(ConnectHandler::abort);
     }
 
     private void cancelDeadline() {
@@ -344,7 +356,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
             if (pipeline != null) {
                 pipeline.inbound.deliverBatch();
             }
-            close(ConnectHandler::abort);
+            abort(cause.isTimeout());
             if (sessionCheck != null) {
                 listener.disconnected(RemoteException.sessionCheckFailed(String.valueOf(reason.getMessage())));
             } else {
@@ -500,6 +512,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 if (probeCreatedSession || !connack.sessionPresent()) {
                     messages.sessionCreated();
                 }
+                outbound.start(observer);
                 keepAlive.start(channel, Packets.keepAlive(message, settings));
                 if (renewal != null) {
                     renewal.schedulePoll();

@@ -1,7 +1,9 @@
 package dev.mqttdq.mqtt.connection;
 
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.PublishExchange;
+import dev.mqttdq.mqtt.Qos0Confirmation;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -65,8 +67,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private final Deque<Qos0Write> unconfirmed = new ArrayDeque<>();
 
     private final ConfirmationSchedule schedule = new ConfirmationSchedule();
+    private final ConfirmationEvidence evidence = new ConfirmationEvidence();
     private int untrackedPings;
     private int samplesWithoutPingResponse;
+    private boolean pingOverdue;
     private boolean ignoresPings;
 
     /** Once a ping was overtaken, a ping response may be its late one, and so confirms nothing on this connection. */
@@ -119,6 +123,26 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
                 ctx.write(bytes, promise);
             }
         };
+    }
+
+    /** Call it before the first message. If earlier connections got no confirmation, a ping tests the broker on its own. */
+    void start(ConnectionObserver observer) {
+        if (evidence.start(observer) != Qos0Confirmation.WORKS) {
+            ignoresPings = evidence.isMissing();
+            ping();
+        }
+    }
+
+    /** @param timedOut whether this side has given up, which a short timeout does before a ping counts as overdue */
+    void closing(boolean timedOut) {
+        if (!unconfirmed.isEmpty() && (pingOverdue || (timedOut && samplesWithoutPingResponse > 0))) {
+            evidence.waitedInVain();
+        }
+    }
+
+    /** See {@code PublishingConnection.canConfirmQos0}. Thread-safe. */
+    boolean canConfirmQos0() {
+        return !evidence.isMissing();
     }
 
     void useAliases(TopicAliases offered) {
@@ -195,6 +219,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private void unsubscribeFromNothing() {
         long start = written;
         request(id -> Packets.unsubscribe(id, List.of(UNUSED_FILTER)), code -> {
+            evidence.responded();
             ignoresPings |= pings.removeIf(end -> end <= start);
             pingOvertaken |= ignoresPings;
             confirmQos0AtIntervals();
@@ -284,7 +309,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** True from a response that has overtaken a ping until the next ping response. */
+    /** True from a response that has overtaken a ping, or from earlier connections' evidence, until the next ping response. */
     boolean ignoresPings() {
         return ignoresPings;
     }
@@ -295,6 +320,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void pingResponse() {
+        evidence.responded();
         ignoresPings = false;
         if (!pings.isEmpty()) {
             long end = pings.remove();
@@ -389,6 +415,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         boolean awaitsOnlyPing = !unconfirmed.isEmpty() && requests.isEmpty() && !transferring;
         samplesWithoutPingResponse = awaitsOnlyPing ? samplesWithoutPingResponse + 1 : 0;
         if (samplesWithoutPingResponse == PING_PATIENCE_SAMPLES) {
+            pingOverdue = true;
             unsubscribeFromNothing();
         }
         confirmedAtLastSample = confirmed;

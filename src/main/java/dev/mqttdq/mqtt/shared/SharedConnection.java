@@ -132,7 +132,7 @@ public final class SharedConnection {
     void leaveAndReconnect(ConnectionUser user) {
         if (users.remove(user)) {
             user.left();
-            reconnect("with new credentials or certificates, or to the primary server");
+            reconnect("with new credentials or certificates, with MQTT 5, or to the primary server");
         }
     }
 

@@ -102,6 +102,12 @@ public final class SharedPublisher extends ConnectionUser implements PublishingC
         whileConnected(BrokerConnection::confirmQos0);
     }
 
+    @Override
+    public boolean canConfirmQos0() {
+        BrokerConnection current = connection;
+        return current == null || current.canConfirmQos0();
+    }
+
     private void whileConnected(Consumer<BrokerConnection> task) {
         shared.execute(() -> {
             BrokerConnection current = connection;
