@@ -297,7 +297,8 @@ class LinkScenariosTest {
         payloads.forEach(payload -> site.local.publish("data/1", payload));
 
         site.runUntil(ofMinutes(2), () -> {
-            assertThat(String.valueOf(site.bridge("up").statusReason())).doesNotContain("data/1");
+            assertThat(site.bridge("up").connectors())
+                    .noneMatch(connector -> String.valueOf(connector.problem()).contains("data/1"));
             return site.bridge("up").counts().publish() == 110;
         });
         assertThat(site.cloud.values("data/1").stream().distinct()).isEqualTo(payloads);

@@ -21,6 +21,7 @@ import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
@@ -191,11 +192,13 @@ public abstract class Sender {
         if (!ackTimeout.isOverdue(oldest, connection == null || connection.isTransferring(), now()) || oldest == null) {
             return null;
         }
+        String missing = oldest.publish().qos() == Qos.AT_MOST_ONCE
+                ? "response from the remote to a ping after QoS 0 messages"
+                : "acknowledgement from the remote of a message for "
+                        + Printable.of(oldest.publish().topic());
         return new RemoteException(
                 Reason.TIMEOUT,
-                "timeout: no acknowledgement from the remote of a message for "
-                        + Printable.of(oldest.publish().topic()) + " within "
-                        + settings.ackTimeout().toSeconds() + " s");
+                "timeout: no " + missing + " within " + settings.ackTimeout().toSeconds() + " s");
     }
 
     /** Waiting for messages, for an operator, or for a rate limit that other connectors use up is not a stall. Call it periodically. */
