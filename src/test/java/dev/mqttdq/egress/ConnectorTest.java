@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real connectors and MQTT connections against a model broker, in virtual time. */
 class ConnectorTest {
@@ -108,6 +109,26 @@ class ConnectorTest {
 
         assertThat(remote.deliveries()).doesNotContain(0);
         assertThat(remote.connectionAttempts()).isLessThan(50);
+    }
+
+    /**
+     * With one topic, the only control of a poison search would overtake the suspect. The interval decides when the quota recovers. At
+     * 310 ms it does so just before the first control, which looks exactly like a poison message: the documented exception to order.
+     */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 20, 40, 60, 80, 100, 120, 140, 160, 180, 200, 220, 240, 260, 280, 300, 320, 330})
+    void aRemoteThatClosesAboveARateGetsATopicInOrder(int intervalMillis) {
+        remote.setQuota(30);
+        connect(bridge(), queue);
+
+        for (int i = 0; i < 100; i++) {
+            queue.append(remote.message("t", Qos.AT_LEAST_ONCE, 10));
+            remote.runFor(Duration.ofMillis(intervalMillis));
+        }
+        remote.runUntil("all is settled", () -> queue.settled().size() == 100);
+
+        assertThat(remote.deliveries()).doesNotContain(0);
+        assertThat(remote.overtaken()).isZero();
     }
 
     @Test

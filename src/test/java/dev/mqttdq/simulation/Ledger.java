@@ -210,6 +210,11 @@ final class Ledger {
         }
     }
 
+    /** With or without a documented cause. */
+    boolean wasOvertaken(Message message) {
+        return ordering.isOvertaken(message) || ordering.isExempt(message);
+    }
+
     /** Later batches may pass this one, unless receipts keep the order. */
     void batchReordered(Message batch) {
         if (!routes.apply(batch.route).receipts()) {

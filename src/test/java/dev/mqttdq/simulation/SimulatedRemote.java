@@ -90,6 +90,11 @@ public final class SimulatedRemote implements AutoCloseable {
         return messages.stream().map(message -> message.deliveries).toList();
     }
 
+    /** How many messages a later one of their topic has overtaken. */
+    public long overtaken() {
+        return messages.stream().filter(ledger::wasOvertaken).count();
+    }
+
     /** Another client of the broker publishes with QoS 1. */
     public void publish(String topic, int bytes) {
         broker.publish(ledger.create("b", topic, 1, bytes, false));

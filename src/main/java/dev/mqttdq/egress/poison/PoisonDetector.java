@@ -42,6 +42,9 @@ public final class PoisonDetector {
     /** Fewer also happen on a link that is reset often. */
     private static final int CLOSES_OF_A_QUOTA = 3;
 
+    /** Covers the common quotas per second and per ten seconds. Two poison messages in a row wait this long. */
+    private static final long QUOTA_RECOVERY = 15 * SECOND;
+
     private static final int ROUNDS_ON_UNSTABLE_LINK = 3;
 
     /** The right to close a shared connection with a test. */
@@ -253,6 +256,7 @@ public final class PoisonDetector {
         if (skippedTopics.isEmpty()
                 && !sameTopicTried
                 && suspect.closes >= CLOSES_BEFORE_REORDERING * requiredRounds(now)
+                && !awaitsQuota(suspect, now)
                 && turn.take(now)) {
             sameTopicTried = true;
             return State.SAME_TOPIC_CONTROL;
@@ -262,6 +266,11 @@ public final class PoisonDetector {
             return state;
         }
         return skippedTopics.isEmpty() ? State.RETRY : State.SIMILAR_CONTROL;
+    }
+
+    /** If a later message has failed too, a quota may be used up. Another one could arrive first when it recovers. */
+    private boolean awaitsQuota(Suspect suspect, long now) {
+        return identified == 0 && suspect.failedControl != suspect.offset && now - firstCloseAt < QUOTA_RECOVERY;
     }
 
     private void enter(State next, long now) {
