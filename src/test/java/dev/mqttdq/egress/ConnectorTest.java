@@ -144,6 +144,25 @@ class ConnectorTest {
         assertThat(problem(pool)).isEmpty();
     }
 
+    /** A link that is cut very often raises the same suspicion. */
+    @Test
+    void aSuspectedQuotaDelaysAPoisonDiagnosisByOnePausePerRound() {
+        remote.setQuota(30);
+        ConnectorPool pool = connect(bridge(), queue);
+        append(queue, 200, Qos.AT_LEAST_ONCE, 10);
+        remote.runUntil("it pauses", () -> problem(pool).contains("pauses for 10 s"));
+        remote.setQuota(0);
+        remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
+
+        queue.append(remote.poison("one"));
+        for (int i = 0; i < 10; i++) {
+            queue.append(remote.message("one", Qos.AT_LEAST_ONCE, 10));
+        }
+        remote.runFor(Duration.ofSeconds(60));
+
+        assertThat(queue.settled()).hasSize(211).containsEntry(200L, Settlement.dropped(DropReason.HUNG_UP));
+    }
+
     @Test
     void aSuspectedQuotaNeitherHidesNorPreventsAPoisonDiagnosis() {
         remote.setQuota(30);

@@ -47,7 +47,7 @@ public final class RemoteQuota {
             pause = 0;
             pausedUntil = now;
             cycleStart = now;
-            acceptedInCycle = 0;
+            acceptedInCycle = 1;
         }
         pause = Math.min(MAX_PAUSE, Math.max(Math.max(MIN_PAUSE, pause), refusedFor));
         evidenceAt = now;
@@ -84,6 +84,11 @@ public final class RemoteQuota {
     /** The remote has closed a connection with messages in flight. */
     public synchronized void closed(long now) {
         if (!isSuspected(now) || now - pausedUntil < 0) {
+            return;
+        }
+        // The last pause has not helped, and nothing has used the quota since. Another would only delay a poison
+        // search.
+        if (pace == null && acceptedInCycle == 0) {
             return;
         }
         pausedUntil = now + pause;

@@ -229,6 +229,7 @@ public final class PoisonIsolation {
 
     public void controlAccepted(long sentAt) {
         lastAccepted = sentAt;
+        quota.accepted();
         shareLastAccepted();
     }
 
