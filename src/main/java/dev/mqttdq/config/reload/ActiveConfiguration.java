@@ -1,13 +1,23 @@
 package dev.mqttdq.config.reload;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.NameChange;
+import org.jspecify.annotations.Nullable;
 
 /** The configuration as bridges and queues see it, whatever its sources. Thread-safe and non-blocking. */
 public interface ActiveConfiguration {
 
     Configuration current();
 
-    /** Whether all sources have been read. Until then, nothing may be removed for being absent from the configuration. */
+    /** Null unless the node name has changed. Its answer can change at any time. */
+    default @Nullable NameChange nameChange() {
+        return null;
+    }
+
+    /**
+     * Whether all sources have been read and accepted. Until then, nothing may be removed for being disabled in the
+     * configuration or absent from it.
+     */
     boolean isComplete();
 
     /** Runs a task on any thread once the configuration is complete and the listeners have applied it. */
