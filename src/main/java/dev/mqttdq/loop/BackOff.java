@@ -38,6 +38,11 @@ public final class BackOff {
         return new BackOff(Duration.ofSeconds(1), Duration.ofSeconds(10), random);
     }
 
+    /** For a local broker that is not listening. It may return without our session, and then each moment is loss. */
+    public Duration untilLocalBrokerPoll() {
+        return Duration.ofMillis(100 + (long) (150 * random.nextDouble()));
+    }
+
     /** For a subscription that the broker refuses: 5 s to 60 s. */
     public static BackOff ofSubscription() {
         return new BackOff(STEADY, LONGEST, () -> 0);

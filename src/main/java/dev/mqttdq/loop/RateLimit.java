@@ -22,6 +22,14 @@ public final class RateLimit {
         return interval == 0 ? Duration.ZERO : acquireOne(nowNanos);
     }
 
+    /** Counts a message that is already sent, and returns the time until the next one may follow. */
+    public synchronized Duration charge(long nowNanos) {
+        if (!acquireOne(nowNanos).isZero()) {
+            next += interval;
+        }
+        return Duration.ofNanos(Math.max(0, next - nowNanos));
+    }
+
     private synchronized Duration acquireOne(long nowNanos) {
         long earliest = nowNanos - BURST;
         if (!begun || next - earliest < 0) {

@@ -2,6 +2,8 @@ package dev.mqttdq.message;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A valid topic filter (MQTT 5.0 section 4.7), never a shared subscription.
@@ -14,6 +16,7 @@ public record TopicFilter(String value) {
     public static final int MAX_BYTES = 65_535;
 
     private static final String SHARED = "$share/";
+    private static final Pattern BROKER_PREFIX = Pattern.compile("\\$(?:(?:queue|stream)/[^/]+/?|(?:q|exclusive)/)");
 
     public TopicFilter {
         problemOf(value).ifPresent(problem -> {
@@ -58,6 +61,27 @@ public record TopicFilter(String value) {
             return false;
         }
         return taken(value, topic) == topic.length();
+    }
+
+    /** Whether a subscription consumes from a queue at the broker, which divides the messages among its consumers. */
+    public static boolean isBrokerQueue(String filter) {
+        return filter.startsWith("$queue/") || filter.startsWith("$q/");
+    }
+
+    /** Whether a subscription to this filter receives the topic. */
+    public boolean delivers(String topic) {
+        return matches(topic) || (value.charAt(0) == '$' && delivered().matches(topic));
+    }
+
+    /** The topics that a subscription delivers. A broker removes prefixes such as {@code $queue/<name>/}. */
+    public TopicFilter delivered() {
+
+        Matcher prefix = BROKER_PREFIX.matcher(value);
+        if (!prefix.lookingAt()) {
+            return this;
+        }
+        String rest = value.substring(prefix.end());
+        return new TopicFilter(problemOf(rest).isEmpty() ? rest : "#");
     }
 
     /** The length of the topic's prefix that the filter matches; -1 if it matches none. */

@@ -22,7 +22,7 @@ public record TopicFilters(List<TopicFilter> all) {
 
     public boolean matches(String topic) {
         for (TopicFilter filter : all) {
-            if (filter.matches(topic)) {
+            if (filter.delivers(topic)) {
                 return true;
             }
         }

@@ -28,7 +28,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param username User name for authentication. Leave empty for anonymous access.
  * @param password Password for authentication. Only MQTT 5 allows one without a user name.
  * @param access Transport, proxy and credential files.
- * @param profile Cloud provider profile. Messages that exceed the provider's limits are adapted or dead-lettered before sending.
+ * @param profile Profile of a cloud provider or of EMQX. Messages that exceed its limits are paced, adapted or
+ *     dead-lettered before sending.
  * @param profileLimits Overrides for single limits of the profile.
  * @param connectTimeout Timeout in seconds for a connection attempt, up to CONNACK.
  * @param connections Number of connections shared by all bridges that publish to this broker; the broker's limits apply to their combined
@@ -47,8 +48,8 @@ import org.springframework.boot.context.properties.bind.Name;
  *     ({@code too_large}). {@code auto} is the highest value allowed: 1/24 of the heap.
  * @param subscribeQos Maximum QoS of the subscription.
  * @param retainHandling When existing retained messages are received: 0 on every subscribe, 1 on a new subscription, 2 never.
- * @param watchDrops Whether to subscribe to {@code $SYS/broker/publish/messages/dropped} (mosquitto) and warn when it grows. Not used with
- *     a profile.
+ * @param watchDrops Whether to subscribe to the drop counter of mosquitto or EMQX under {@code $SYS}, and warn when it
+ *     grows. Not used with a cloud provider's profile.
  * @param shadowsLocal true for a remote with the deprecated name {@link #LOCAL}; otherwise null
  * @param certificates SHA-256 fingerprints of the pinned server certificates; null if only {@code ssl} controls verification
  */
@@ -168,6 +169,11 @@ public record BrokerSettings(
         return profile == null ? null : profileLimits.limitsOf(profile);
     }
 
+    /** The maximum retained messages per second that all bridges publish to this broker; 0 for no limit. */
+    public int maxRetainedRate() {
+        return profile == null ? 0 : profileLimits.retainedRateOf(profile);
+    }
+
     public boolean hasDefaultClientIdPrefix() {
         return clientidPrefix.equals(DEFAULT_PREFIX);
     }
@@ -187,7 +193,8 @@ public record BrokerSettings(
      *     the same credentials and TLS settings. Subscriptions use only {@code server}, which holds their session.
      * @param primaryRetry While a fallback server is in use, check {@code server} at this interval in seconds, and return to it when
      *     it accepts a connection. Unset: stay on the fallback until its connection closes.
-     * @param maxReconnectDelay Maximum reconnect back-off in seconds. Unset: 60, or 10 for subscriptions at the local broker.
+     * @param maxReconnectDelay Maximum reconnect back-off in seconds. Unset: 60, or 10 for subscriptions at the local
+     *     broker, which also retry a refused TCP connection every 100 to 250 ms.
      * @param maxBytesPerSecond Cap on the MQTT bytes per second that all bridges of this instance publish to this broker; 0 for no cap.
      * @param clientid Exact client ID, for brokers that bind it to a device. All bridges then publish and subscribe on one connection,
      *     with this broker's {@code proto_ver} and {@code keepalive_s}. QoS 2 is published as QoS 1 unless {@code session_expiry_s} is 0.

@@ -19,6 +19,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param maxTopicLevels Maximum number of topic levels; 0 uses the profile's value.
  * @param maxInflight Maximum in-flight messages per connection; 0 uses the profile's value.
  * @param maxPublishRate Maximum messages per second per connection; 0 uses the profile's value.
+ * @param maxRetainedRate Maximum retained messages per second over all bridges; 0 uses the profile's value.
  */
 public record ProfileOverrides(
         @Quiet @Nullable Qos maxQos,
@@ -28,9 +29,10 @@ public record ProfileOverrides(
         @Quiet @DefaultValue("0") @Min(0) int maxTopicBytes,
         @Quiet @DefaultValue("0") @Min(0) int maxTopicLevels,
         @Quiet @DefaultValue("0") @Min(0) int maxInflight,
-        @Quiet @DefaultValue("0") @Min(0) int maxPublishRate) {
+        @Quiet @DefaultValue("0") @Min(0) int maxPublishRate,
+        @Quiet @DefaultValue("0") @Min(0) int maxRetainedRate) {
 
-    public static final ProfileOverrides NONE = new ProfileOverrides(null, Switch.AUTO, Switch.AUTO, 0, 0, 0, 0, 0);
+    public static final ProfileOverrides NONE = new ProfileOverrides(null, Switch.AUTO, Switch.AUTO, 0, 0, 0, 0, 0, 0);
 
     public Profile.Limits limitsOf(Profile profile) {
         Profile.Limits base = profile.limits();
@@ -44,6 +46,10 @@ public record ProfileOverrides(
                 base.keepalive(),
                 or(maxInflight, base.inflight()),
                 or(maxPublishRate, base.rate()));
+    }
+
+    int retainedRateOf(Profile profile) {
+        return or(maxRetainedRate, profile.maxRetainedRate());
     }
 
     private static int or(int override, int base) {

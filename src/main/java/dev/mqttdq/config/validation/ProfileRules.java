@@ -8,6 +8,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ProfileOverrides;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.message.Qos;
 
 /** Reports the settings that a cloud provider's profile does not support. */
 final class ProfileRules {
@@ -24,7 +25,7 @@ final class ProfileRules {
             Profile.of(broker.broker().host())
                     .ifPresent(known -> findings.warn(path + ".server looks like " + known + ": set profile = " + known
                             + " to apply its limits"));
-        } else if (!broker.ssl().enable()) {
+        } else if (profile.isHosted() && !broker.ssl().enable()) {
             findings.warn(path + ".ssl.enable is false: " + profile + " requires TLS");
         }
     }
@@ -52,7 +53,11 @@ final class ProfileRules {
             findings.warn(path + ".remote_retain is true: " + profile
                     + " does not support retained messages, so the flag is cleared");
         }
-        if (bridge.keepalive().isZero() || bridge.keepalive().toSeconds() > limits.keepalive()) {
+        if (profile.isEmqx()) {
+            checkEmqxSession(path, bridge, limits, findings);
+        }
+        if (profile.isHosted()
+                && (bridge.keepalive().isZero() || bridge.keepalive().toSeconds() > limits.keepalive())) {
             findings.warn(path + ".keepalive_s is " + bridge.keepalive().toSeconds() + ": " + profile
                     + " requires a value from 1 to " + limits.keepalive());
         }
@@ -76,5 +81,19 @@ final class ProfileRules {
                                 limits)
                         .ifPresent(why -> findings.warn(path + ".remote_topic: no message that matches "
                                 + filter.value() + " can be delivered: " + why)));
+    }
+
+    private static void checkEmqxSession(String path, BridgeSettings bridge, Profile.Limits limits, Findings findings) {
+        if (bridge.remoteSession() != BridgeSettings.RemoteSession.PERSISTENT
+                || bridge.remoteQos().apply(Qos.EXACTLY_ONCE).atMost(limits.qos()) != Qos.EXACTLY_ONCE) {
+            return;
+        }
+        String why = "EMQX 6.2 acknowledges and discards QoS 2 messages that are resent in a resumed session";
+        if (bridge.remote().profile() == Profile.EMQX) {
+            findings.refuse(path + ".remote_session", "persistent", "must be clean: " + why);
+        } else {
+            // Earlier releases accept this combination.
+            findings.warn(path + ".remote_session is persistent: " + why + "; set it to clean");
+        }
     }
 }

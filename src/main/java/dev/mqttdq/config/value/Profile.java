@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The MQTT limits of a cloud provider; most close the connection when one is exceeded. Sources are listed in
- * docs/bridges/cloud-providers.md.
+ * The MQTT limits of a cloud provider or broker; most close the connection when one is exceeded. Sources are listed in
+ * docs/reference/cloud-limits.md.
  */
 @SuppressWarnings("ImmutableEnumChecker") // Limits are numbers.
 public enum Profile {
@@ -33,7 +33,9 @@ public enum Profile {
     EMQX_CLOUD(
             ".*\\.(emqxsl\\.com|emqx\\.cloud|emqxcloud\\.com)",
             new Limits(Qos.EXACTLY_ONCE, true, true, 1 << 20, 65_535, 65_535, 65_535, 65_535, 0),
-            ".*");
+            ".*"),
+    /** Self-hosted, so no host name identifies it, and its size limits are the operator's choice. */
+    EMQX("(?!)", new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 0), ".*");
 
     /** What of a topic AWS does not count: the name of the rule that takes the message. */
     private static final Pattern RULE = Pattern.compile("^\\$aws/rules/[^/]+/");
@@ -113,7 +115,33 @@ public enum Profile {
 
     /** The most bytes that a connection publishes in a second; 0 for no limit. */
     public long maxBytesPerSecond() {
-        return this == AZURE_EVENT_GRID ? 1_000_000 : 0;
+        return switch (this) {
+            case AWS_IOT_CORE -> 512_000;
+            case AZURE_EVENT_GRID -> 1_000_000;
+            default -> 0;
+        };
+    }
+
+    /**
+     * The maximum retained messages per second over all connections; 0 for no limit. EMQX acknowledges those beyond
+     * 1,000 without retaining them. Half of that leaves room for bursts and other publishers.
+     */
+    public int maxRetainedRate() {
+        return this == EMQX ? 500 : 0;
+    }
+
+    /** The minimum time between two retained messages of one topic. */
+    public Duration retainedTopicInterval() {
+        return this == AWS_IOT_CORE ? Duration.ofSeconds(1) : Duration.ZERO;
+    }
+
+    /** Whether it is a managed service, which requires TLS and offers no {@code $SYS} topics. */
+    public boolean isHosted() {
+        return this != EMQX;
+    }
+
+    public boolean isEmqx() {
+        return this == EMQX || this == EMQX_CLOUD;
     }
 
     /** The service that a host belongs to. */
