@@ -25,7 +25,7 @@ final class BatchNetwork implements AutoCloseable {
 
     private static final int LOCAL_PORT = 1883;
 
-    final RelayBroker cloud = new RelayBroker();
+    final ScriptedBroker cloud = new ScriptedBroker();
 
     private final Random random = new Random(1);
     private final Scheduler scheduler = new Scheduler(random);
@@ -83,7 +83,7 @@ final class BatchNetwork implements AutoCloseable {
 
     final class Node {
 
-        final RelayBroker local = new RelayBroker();
+        final ScriptedBroker local = new ScriptedBroker();
         final Link loopback = new Link(scheduler, local, Duration.ofMillis(1));
         private final String name;
         private @Nullable SimulatedPlatform platform;

@@ -18,6 +18,8 @@ final class BatchRelay {
     private static final int MAX_GAPS_BEFORE_REPEAT = 12;
 
     private final ModelBroker broker;
+    private final Scheduler scheduler;
+    private final Ledger ledger;
     private final Random random;
     /** By topic: the batches that were lost or delayed. */
     private final Map<String, Integer> gaps = new HashMap<>();
@@ -27,25 +29,27 @@ final class BatchRelay {
     /** It refuses larger batches without having announced a limit. */
     int maxBytes = Integer.MAX_VALUE;
 
-    BatchRelay(ModelBroker broker, Random random) {
+    BatchRelay(ModelBroker broker, Scheduler scheduler, Ledger ledger, Random random) {
+        this.scheduler = scheduler;
+        this.ledger = ledger;
         this.broker = broker;
         this.random = random;
     }
 
     Message read(String topic, int qos, byte[] payload) {
         if (Receipt.isTopic(topic)) {
-            broker.trace.add(new String(payload, StandardCharsets.UTF_8));
+            broker.trace.accept(new String(payload, StandardCharsets.UTF_8));
             return new Message(topic, qos, payload, List.of());
         }
         try {
             BatchCodec.Batch batch = BatchCodec.decode(payload, "", 0, BatchCodec.MIN_UNPACKED_BYTES);
-            broker.trace.add(batch.header().toString());
+            broker.trace.accept(batch.header().toString());
             return new Message(
                     topic,
                     qos,
                     payload,
                     batch.messages().stream()
-                            .map(message -> broker.ledger.of(message.payload()))
+                            .map(message -> ledger.of(message.payload()))
                             .toList());
         } catch (InvalidBatchException e) {
             throw new AssertionError("an invalid batch was published: " + e.getMessage(), e);
@@ -53,12 +57,12 @@ final class BatchRelay {
     }
 
     void accept(Message batch) {
-        broker.ledger.batchAccepted(batch);
+        ledger.batchAccepted(batch);
         switch (unreliable ? random.nextInt(5) : -1) {
             case 0 -> {
-                broker.trace.add("the broker loses " + batch);
+                broker.trace.accept("the broker loses " + batch);
                 gaps.merge(batch.topic, 1, Integer::sum);
-                broker.ledger.lostAtSource(batch);
+                ledger.lostAtSource(batch);
             }
             case 1 -> {
                 route(batch);
@@ -66,7 +70,7 @@ final class BatchRelay {
                 routeLater(batch, () -> gaps.getOrDefault(batch.topic, 0) - before <= MAX_GAPS_BEFORE_REPEAT);
             }
             case 2 -> {
-                broker.trace.add("the broker delays " + batch);
+                broker.trace.accept("the broker delays " + batch);
                 gaps.merge(batch.topic, 1, Integer::sum);
                 routeLater(batch, () -> true);
             }
@@ -75,8 +79,8 @@ final class BatchRelay {
     }
 
     private void routeLater(Message batch, BooleanSupplier stillDue) {
-        broker.ledger.batchReordered(batch);
-        broker.scheduler.after(Duration.ofMillis(random.nextInt(random.nextBoolean() ? 2_000 : 60_000)), () -> {
+        ledger.batchReordered(batch);
+        scheduler.after(Duration.ofMillis(random.nextInt(random.nextBoolean() ? 2_000 : 60_000)), () -> {
             if (stillDue.getAsBoolean()) {
                 route(batch);
             }
@@ -85,7 +89,7 @@ final class BatchRelay {
 
     private void route(Message batch) {
         if (!broker.publish(batch)) {
-            broker.ledger.lostAtSource(batch);
+            ledger.lostAtSource(batch);
         }
     }
 }

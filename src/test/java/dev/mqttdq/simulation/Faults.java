@@ -75,6 +75,7 @@ final class Faults {
                 .formatted(fault, host.name, broker.name, changed, duration.toMillis()));
         world.ledger.faults.begins(fault, host.name, duration);
         SimulatedDisk disk = host.disk;
+        Restrictions restrictions = broker.policy(Restrictions.class);
         if (fault.affectsStorage() || fault == Fault.LEASE_LOSS) {
             world.ledger.writesFail(host.name);
         }
@@ -89,13 +90,18 @@ final class Faults {
                         .bridges()
                         .values()
                         .forEach(any -> broker.replaceSessions(any.clientidPrefix()));
-            case DENIED_TOPIC -> during(duration, on -> broker.deniedSuffix = on ? "/t1" : null);
+            case DENIED_TOPIC ->
+                during(
+                        duration,
+                        on -> restrictions.denies =
+                                topic -> on && (topic.endsWith("/t1") || topic.startsWith(Scenario.BATCH_TOPIC)));
             case POISON -> world.publish(bridge, "poison" + random.nextInt(2), random.nextInt(3), 0, true);
-            case BATCH_CHAOS -> during(duration, on -> world.remote.batches.unreliable = on);
+            case BATCH_CHAOS -> during(duration, on -> world.remote.policy(LedgerPolicy.class).batches.unreliable = on);
             case BATCH_LIMIT ->
                 during(
                         duration,
-                        on -> world.remote.batches.maxBytes = on ? 200 + random.nextInt(400) : Integer.MAX_VALUE);
+                        on -> world.remote.policy(LedgerPolicy.class).batches.maxBytes =
+                                on ? 200 + random.nextInt(400) : Integer.MAX_VALUE);
             case CONSUMER_RECONNECT -> world.consumers.reconnect();
             case CONSUMER_REJECTS -> impairConsumers(ModelConsumers.Mode.REJECTING, duration);
             case CONSUMER_HANGS -> impairConsumers(ModelConsumers.Mode.SILENT, duration);

@@ -50,7 +50,7 @@ final class Host {
         disk.limitFiles(world.sizes.segmentBytes(), world.sizes.sharedJournalBytes());
         disk.observe(event -> world.ledger.reach.occurred(Reach.Event.valueOf(event.name())));
         disk.duringSharedFsync(() -> service.platform.interleaveTurn());
-        Link.Server local = name.equals(Scenario.LISTENER) ? new RelayBroker() : world.local;
+        Link.Server local = name.equals(Scenario.LISTENER) ? new ScriptedBroker() : world.local;
         links.put(Scenario.LOCAL_PORT, new Link(world.scheduler, local, Duration.ofMillis(1)));
         links.put(Scenario.REMOTE_PORT, new Link(world.scheduler, world.remote, world.latency));
         links.put(Scenario.FALLBACK_PORT, new Link(world.scheduler, world.remote, world.latency));

@@ -199,7 +199,7 @@ class LinkScenariosTest {
         site.start(V2 + UP + DOWN + "bridges.up { pool_size = 1, buffer_pool_size = 1 }");
         awaitWarning(ofSeconds(10), "up", SINGLE);
         site.run(ofMinutes(1));
-        int sessions = site.cloud.sessionsCreated;
+        int sessions = site.cloud.model.sessionsCreated;
         int attempts = site.connectionAttempts;
 
         site.runUntil(ofHours(1), () -> site.connectionAttempts > attempts);
@@ -207,7 +207,7 @@ class LinkScenariosTest {
         site.run(ofSeconds(20));
 
         assertThat(site.local.values("cmd/door")).containsExactly("open");
-        assertThat(site.cloud.sessionsCreated).isEqualTo(sessions);
+        assertThat(site.cloud.model.sessionsCreated).isEqualTo(sessions);
         assertThat(warning("up", SINGLE)).isNotNull();
     }
 
@@ -419,7 +419,7 @@ class LinkScenariosTest {
         site.start(DOWN);
 
         site.runUntil(ofSeconds(10), () -> site.local.values("cmd/door").equals(List.of("open")));
-        assertThat(site.cloud.sessionsCreated).isOne();
+        assertThat(site.cloud.model.sessionsCreated).isOne();
     }
 
     @Test

@@ -1,79 +1,134 @@
 package dev.mqttdq.simulation;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.mqttdq.message.TopicFilter;
-import java.time.Duration;
+import dev.mqttdq.simulation.BrokerPolicy.Verdict;
+import io.netty.handler.codec.mqtt.MqttProperties;
+import io.netty.handler.codec.mqtt.MqttSubscriptionOption;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The sessions and routing of an MQTT broker. {@link ModelConnection} speaks the protocol, with mosquitto's quirks. */
+/**
+ * The sessions and routing of an MQTT broker. {@link ModelConnection} speaks the protocol, and each {@link BrokerPolicy}
+ * adds limits, faults or checks.
+ */
 final class ModelBroker implements Link.Server {
+    private static final int SESSION_TAKEN_OVER = 0x8e;
+
+    /** @param tracked its entry in the {@link Ledger}; null for a scripted message, or one from a client */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    record Publication(
+            String topic,
+            byte[] payload,
+            int qos,
+            boolean retain,
+            MqttProperties properties,
+            @Nullable Message tracked) {
+        static Publication of(String topic, String payload, int qos, boolean retain) {
+            return new Publication(topic, payload.getBytes(UTF_8), qos, retain, MqttProperties.NO_PROPERTIES, null);
+        }
+
+        String text() {
+            return new String(payload, UTF_8);
+        }
+    }
 
     /**
      * A message that waits for a subscriber, or is in flight to it.
      *
      * @param copy whether it is a retained message that is sent because of a SUBSCRIBE
      */
-    record Outgoing(Message message, int qos, Subscription subscription, boolean copy) {}
+    record Outgoing(Publication message, Subscription subscription, boolean copy) {
+        int qos() {
+            return Math.min(message.qos, subscription.option.qos().value());
+        }
+    }
 
     /** @param identifier 0 for none */
-    record Subscription(int qos, int identifier, boolean retainAsPublished) {}
+    record Subscription(MqttSubscriptionOption option, int identifier) {}
 
-    /** An incoming message, which for QoS 2 is delivered only at PUBREL. */
-    record Incoming(String topic, byte[] payload, boolean retain) {}
+    /** What MQTT leaves to the broker. Without any, it behaves like mosquitto. */
+    enum Choice {
+        DELIVERS_QOS_2_BEFORE_RELEASE,
+        REPORTS_UNKNOWN_RELEASE,
+        REPORTS_TAKEOVER
+    }
 
     static final class Session {
+        final String clientId;
         final Map<String, Subscription> subscriptions = new TreeMap<>();
-
         final Deque<Outgoing> queued = new ArrayDeque<>();
+
         /** By packet ID, in the order of sending; null after PUBREC. */
         final Map<Integer, @Nullable Outgoing> inflight = new LinkedHashMap<>();
 
-        final Map<Integer, Incoming> unreleased = new TreeMap<>();
+        final Map<Integer, Publication> unreleased = new TreeMap<>();
         boolean persistent;
         int lastPacketId;
 
         @Nullable
         ModelConnection connection;
+
+        Session(String clientId) {
+            this.clientId = clientId;
+        }
     }
 
     final String name;
-    final Scheduler scheduler;
-    final Ledger ledger;
-    final Trace trace;
-    /** Messages per second and connection; 0 for no limit. */
-    final int rateLimit;
-
-    private final Map<String, Session> sessions = new TreeMap<>();
+    final Consumer<String> trace;
+    final List<BrokerPolicy> policies = new ArrayList<>();
+    final Set<Choice> choices = EnumSet.noneOf(Choice.class);
+    final Map<String, Session> sessions = new TreeMap<>();
+    final Map<String, Publication> retained = new TreeMap<>();
+    int sessionsCreated;
     private final List<ModelConnection> connections = new ArrayList<>();
-    private final Map<String, Message> retained = new TreeMap<>();
     private int accepted;
 
-    boolean ignoresPings;
+    /** Without a trace. */
+    ModelBroker(BrokerPolicy... policies) {
+        this("broker", event -> {}, policies);
+    }
 
-    /** It closes the connection on a message beyond this many in ten seconds, over all connections; 0 for no limit. */
-    int quota;
-
-    private final Deque<Long> acceptedAt = new ArrayDeque<>();
-
-    final BatchRelay batches;
-    /** The ACL denies the topics with this suffix; null for none. Only MQTT 5 is affected, as older versions lose such messages. */
-    @Nullable
-    String deniedSuffix;
-
-    ModelBroker(String name, Scheduler scheduler, Ledger ledger, Trace trace, int rateLimit, Random random) {
+    ModelBroker(String name, Consumer<String> trace, BrokerPolicy... policies) {
         this.name = name;
-        this.scheduler = scheduler;
-        this.ledger = ledger;
         this.trace = trace;
-        this.rateLimit = rateLimit;
-        batches = new BatchRelay(this, random);
+        this.policies.addAll(List.of(policies));
+    }
+
+    <P extends BrokerPolicy> P policy(Class<P> type) {
+        return policies.stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    Verdict decide(Function<BrokerPolicy, Verdict> question) {
+        for (BrokerPolicy policy : policies) {
+            Verdict verdict = question.apply(policy);
+            if (!verdict.equals(Verdict.ACCEPT)) {
+                return verdict;
+            }
+        }
+        return Verdict.ACCEPT;
+    }
+
+    boolean allows(Predicate<BrokerPolicy> question) {
+        return policies.stream().allMatch(question);
     }
 
     @Override
@@ -88,7 +143,8 @@ final class ModelBroker implements Link.Server {
     Session takeOver(String clientId, boolean cleanStart) {
         Session session = sessions.get(clientId);
         if (session != null && session.connection != null) {
-            session.connection.close("session taken over");
+            session.connection.disconnect(
+                    choices.contains(Choice.REPORTS_TAKEOVER) ? SESSION_TAKEN_OVER : 0, "session taken over");
         }
         if (cleanStart) {
             sessions.remove(clientId);
@@ -97,8 +153,9 @@ final class ModelBroker implements Link.Server {
     }
 
     Session create(String clientId) {
-        Session session = new Session();
+        Session session = new Session(clientId);
         sessions.put(clientId, session);
+        sessionsCreated++;
         return session;
     }
 
@@ -114,50 +171,80 @@ final class ModelBroker implements Link.Server {
 
     /** A device publishes. Returns whether a session has a matching subscription. */
     boolean publish(Message message) {
-        if (message.isRetained()) {
+        return route(
+                new Publication(
+                        message.topic,
+                        message.payload(),
+                        message.qos,
+                        message.isRetained(),
+                        MqttProperties.NO_PROPERTIES,
+                        message),
+                null);
+    }
+
+    /** The same for any message; the sender is null for a device. */
+    boolean route(Publication message, @Nullable Session sender) {
+        policies.forEach(policy -> policy.routed(message));
+        if (message.retain && allows(policy -> policy.retains(message))) {
             retained.put(message.topic, message);
         }
-        for (Session session : sessions.values()) {
-            session.subscriptions.forEach((filter, subscription) -> {
-                int qos = Math.min(subscription.qos, message.qos);
-                if (new TopicFilter(filter).matches(message.topic) && (qos > 0 || session.connection != null)) {
-                    message.guaranteed |= qos > 0;
-                    session.queued.add(new Outgoing(message, qos, subscription, false));
-                    if (session.connection != null) {
-                        session.connection.sendQueued();
-                    }
+        boolean matched = false;
+        for (Session session : List.copyOf(sessions.values())) {
+            for (Map.Entry<String, Subscription> entry : session.subscriptions.entrySet()) {
+                Subscription subscription = entry.getValue();
+                if (matches(entry.getKey(), message.topic)
+                        && !(subscription.option.isNoLocal() && session.equals(sender))) {
+                    matched = true;
+                    queue(session, new Outgoing(message, subscription, false));
                 }
-            });
+            }
         }
-        return sessions.values().stream()
-                .flatMap(session -> session.subscriptions.keySet().stream())
-                .anyMatch(filter -> new TopicFilter(filter).matches(message.topic));
+        return matched;
     }
 
-    /** Counts a message, unless it exceeds the quota. */
-    boolean isWithinQuota() {
-        if (quota == 0) {
-            return true;
+    boolean matches(String filter, String topic) {
+        String effective = filter;
+        for (BrokerPolicy policy : policies) {
+            effective = policy.effectiveFilter(effective);
         }
-        long now = scheduler.nanoTime();
-        acceptedAt.removeIf(time -> now - time >= Duration.ofSeconds(10).toNanos());
-        return acceptedAt.size() < quota && acceptedAt.add(now);
+        return new TopicFilter(effective).matches(topic);
     }
 
+    void queue(Session session, Outgoing outgoing) {
+        if (allows(policy -> policy.queues(session, outgoing))
+                && (outgoing.qos() > 0
+                        || session.connection != null
+                        || policies.stream().anyMatch(BrokerPolicy::queuesQos0Offline))) {
+            session.queued.add(outgoing);
+            if (session.connection != null) {
+                session.connection.sendQueued();
+            }
+        }
+    }
+
+    /** The retained messages that the ledger follows. */
     List<Message> retained() {
-        return List.copyOf(retained.values());
+        return retained.values().stream()
+                .map(Publication::tracked)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Ends a session with its connection, subscriptions and messages. */
+    void discard(Session session) {
+        if (session.connection != null) {
+            session.connection.close("the session is discarded");
+        }
+        sessions.values().remove(session);
+        Stream.concat(session.queued.stream(), session.inflight.values().stream())
+                .filter(Objects::nonNull)
+                .forEach(outgoing -> policies.forEach(policy -> policy.lost(outgoing)));
     }
 
     /** Restarts without persistence. */
     void restart() {
         List.copyOf(connections).forEach(connection -> connection.close("the broker restarts"));
-        for (Session session : sessions.values()) {
-            session.queued.forEach(outgoing -> ledger.lostAtSource(outgoing.message));
-            session.inflight.values().stream()
-                    .filter(outgoing -> outgoing != null)
-                    .forEach(outgoing -> ledger.lostAtSource(outgoing.message));
-        }
-        sessions.clear();
+        List.copyOf(sessions.values()).forEach(this::discard);
         retained.clear();
     }
 

@@ -1,9 +1,9 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.batch.Receipt;
-import dev.mqttdq.message.TopicFilter;
-import dev.mqttdq.simulation.ModelBroker.Incoming;
+import dev.mqttdq.simulation.BrokerPolicy.Verdict;
+import dev.mqttdq.simulation.ModelBroker.Choice;
 import dev.mqttdq.simulation.ModelBroker.Outgoing;
+import dev.mqttdq.simulation.ModelBroker.Publication;
 import dev.mqttdq.simulation.ModelBroker.Session;
 import dev.mqttdq.simulation.ModelBroker.Subscription;
 import io.netty.buffer.ByteBuf;
@@ -28,35 +28,35 @@ import io.netty.handler.codec.mqtt.MqttQoS;
 import io.netty.handler.codec.mqtt.MqttSubscribeMessage;
 import io.netty.handler.codec.mqtt.MqttTopicSubscription;
 import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
-import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The broker's end of a connection. Like mosquitto, it delivers QoS 2 at PUBREL, reports success for an unknown PUBREL, and acknowledges
- * and drops QoS 1 and 2 messages while 20 QoS 2 exchanges are open.
- */
+/** The broker's end of a connection. */
 final class ModelConnection implements Link.Endpoint {
 
-    private static final int QUOTA = 20;
-    private static final int NOT_AUTHORIZED = 0x87;
-    private static final int PACKET_TOO_LARGE = 0x95;
-    private static final int QUOTA_EXCEEDED = 0x97;
+    private static final int MAX_PACKET_ID = 65_535;
+    private static final int PACKET_ID_NOT_FOUND = 0x92;
     private static final short NO_SUBSCRIPTION_EXISTED = 0x11;
 
-    private final ModelBroker broker;
+    final ModelBroker broker;
+
+    /** Later connections have higher numbers. */
+    final int number;
+
+    final String name;
+    String clientId = "";
+    boolean v5;
+
+    @Nullable
+    Session session;
+
     private final Link.Connection transport;
-    private final int number;
-    private final String name;
-    private final WireTap tap = new WireTap(this::sent);
-    private final EmbeddedChannel codec = new EmbeddedChannel(new MqttDecoder(16 << 20, 100), MqttEncoder.INSTANCE);
+    private final WireTap tap;
+    private final EmbeddedChannel codec = new EmbeddedChannel(new MqttDecoder(16 << 20, 200), MqttEncoder.INSTANCE);
     private final Map<Integer, String> aliases = new HashMap<>();
-    private final Deque<Long> publishTimes = new ArrayDeque<>();
-    private @Nullable Session session;
-    private boolean v5;
     private boolean closed;
     private int window;
 
@@ -64,6 +64,7 @@ final class ModelConnection implements Link.Endpoint {
         this.broker = broker;
         this.transport = transport;
         this.number = number;
+        tap = new WireTap(packet -> broker.policies.forEach(policy -> policy.written(packet)));
         name = broker.name + "/" + number;
         codec.config().setAllocator(new UnpooledByteBufAllocator(false, true));
     }
@@ -72,7 +73,9 @@ final class ModelConnection implements Link.Endpoint {
     public void receive(byte[] bytes) {
         codec.writeInbound(Unpooled.wrappedBuffer(bytes));
         for (MqttMessage packet; !closed && (packet = codec.readInbound()) != null; ) {
-            broker.ledger.require(packet.decoderResult().isSuccess(), "malformed packet: %s", packet.decoderResult());
+            if (packet.decoderResult().isFailure()) {
+                throw new AssertionError("malformed packet: " + packet.decoderResult());
+            }
             handle(packet);
         }
     }
@@ -82,23 +85,23 @@ final class ModelConnection implements Link.Endpoint {
         tap.written(bytes);
     }
 
-    /** Batches, receipts and session markers do not end with the ID of a message. */
-    private void sent(byte[] packet) {
-        String topic = WireTap.topic(packet);
-        if (!topic.startsWith("$") && !topic.startsWith(Scenario.BATCH_TOPIC) && Message.endsWithId(packet)) {
-            broker.ledger.sent(broker.ledger.find(packet, packet.length));
-        }
-    }
-
     @Override
     public void closedByPeer(boolean reset) {
         close(reset ? "reset" : "closed by the client");
     }
 
+    /** @param code of the DISCONNECT that an MQTT 5 client gets first; 0 for none */
+    void disconnect(int code, String why) {
+        if (v5 && code != 0) {
+            transport.sendToClient(new byte[] {(byte) 0xe0, 2, (byte) code, 0});
+        }
+        close(why);
+    }
+
     void close(String why) {
         if (!closed) {
             closed = true;
-            broker.trace.add(name + " ends: " + why);
+            broker.trace.accept(name + " ends: " + why);
             broker.closed(this, session);
             transport.closeFromBroker();
         }
@@ -108,18 +111,12 @@ final class ModelConnection implements Link.Endpoint {
         MqttMessageType type = packet.fixedHeader().messageType();
         int id = packet.variableHeader() instanceof MqttMessageIdVariableHeader header ? header.messageId() : 0;
         if (type != MqttMessageType.PUBLISH && type != MqttMessageType.CONNECT) {
-            broker.trace.add(name + " receives " + type + " " + id);
+            broker.trace.accept(name + " receives " + type + " " + id);
         }
         switch (type) {
             case CONNECT -> connect((MqttConnectMessage) packet);
             case PUBLISH -> publish((MqttPublishMessage) packet);
-            case PUBREL -> {
-                Incoming released = session.unreleased.remove(id);
-                if (released != null) {
-                    deliver(released);
-                }
-                reply(MqttMessageType.PUBCOMP, id, 0);
-            }
+            case PUBREL -> release(id);
             case PUBACK, PUBCOMP -> {
                 acknowledged(session.inflight.remove(id));
                 sendQueued();
@@ -131,7 +128,7 @@ final class ModelConnection implements Link.Endpoint {
             case SUBSCRIBE -> subscribe((MqttSubscribeMessage) packet, id);
             case UNSUBSCRIBE -> unsubscribe((MqttUnsubscribeMessage) packet, id);
             case PINGREQ -> {
-                if (!broker.ignoresPings) {
+                if (broker.allows(BrokerPolicy::answersPing)) {
                     send(MqttMessage.PINGRESP);
                 }
             }
@@ -140,20 +137,25 @@ final class ModelConnection implements Link.Endpoint {
     }
 
     private void connect(MqttConnectMessage connect) {
-        String clientId = connect.payload().clientIdentifier();
+        clientId = connect.payload().clientIdentifier();
         boolean clean = connect.variableHeader().isCleanSession();
         MqttProperties properties = connect.variableHeader().properties();
         v5 = connect.variableHeader().version() == 5;
-        window = v5 ? number(properties, MqttProperties.RECEIVE_MAXIMUM, QUOTA) : QUOTA;
+        Verdict verdict = broker.decide(policy -> policy.onConnect(this));
+        if (!verdict.equals(Verdict.ACCEPT)) {
+            refuse(verdict);
+            return;
+        }
+        window = number(properties, MqttProperties.RECEIVE_MAXIMUM, MAX_PACKET_ID);
+        broker.policies.forEach(policy -> window = policy.window(window));
         Session resumed = broker.takeOver(clientId, clean);
         session = resumed == null ? broker.create(clientId) : resumed;
         session.persistent = v5 ? number(properties, MqttProperties.SESSION_EXPIRY_INTERVAL, 0) != 0 : !clean;
         session.connection = this;
-        broker.trace.add(
+        broker.trace.accept(
                 "%s receives CONNECT %s, clean=%s, resumed=%s".formatted(name, clientId, clean, resumed != null));
         MqttProperties limits = new MqttProperties();
-        limits.add(new MqttProperties.IntegerProperty(MqttProperties.RECEIVE_MAXIMUM, QUOTA));
-        limits.add(new MqttProperties.IntegerProperty(MqttProperties.TOPIC_ALIAS_MAXIMUM, 3));
+        broker.policies.forEach(policy -> policy.announce(limits));
         send(MqttMessageBuilders.connAck()
                 .returnCode(MqttConnectReturnCode.CONNECTION_ACCEPTED)
                 .sessionPresent(resumed != null)
@@ -169,115 +171,81 @@ final class ModelConnection implements Link.Endpoint {
         sendQueued();
     }
 
+    /** A code below 0x80 gives the CONNACK of MQTT 3.1.1. */
+    private void refuse(Verdict verdict) {
+        if (verdict.action() == Verdict.Action.REJECT) {
+            byte code = (byte) verdict.code();
+            transport.sendToClient(code > 0 ? new byte[] {0x20, 2, 0, code} : new byte[] {0x20, 3, 0, code, 0});
+        }
+        close("CONNECT is refused");
+    }
+
     private static int number(MqttProperties properties, int id, int absent) {
         return properties.getProperty(id) instanceof MqttProperties.IntegerProperty number ? number.value() : absent;
     }
 
     private void publish(MqttPublishMessage publish) {
-        int qos = publish.fixedHeader().qosLevel().value();
+        MqttFixedHeader flags = publish.fixedHeader();
+        int qos = flags.qosLevel().value();
         int id = publish.variableHeader().packetId();
-        Incoming incoming = new Incoming(
-                topic(publish.variableHeader(), qos),
+        Publication message = new Publication(
+                topic(publish.variableHeader()),
                 ByteBufUtil.getBytes(publish.payload()),
-                publish.fixedHeader().isRetain());
+                qos,
+                flags.isRetain(),
+                publish.variableHeader().properties(),
+                null);
         publish.release();
-        if (incoming.topic().startsWith("$")) {
-            if (session.subscriptions.containsKey(incoming.topic())) {
-                send(new MqttPublishMessage(
-                        header(0, false, false),
-                        new MqttPublishVariableHeader(incoming.topic(), 0),
-                        Unpooled.wrappedBuffer(incoming.payload())));
-            }
+        boolean repeated = qos == 2 && session.unreleased.containsKey(id);
+        Verdict verdict = repeated
+                ? Verdict.DISCARD
+                : broker.decide(policy -> policy.onPublish(this, message, id, flags.isDup()));
+        broker.policies.forEach(policy -> policy.decided(this, message, verdict));
+        if (verdict.action() == Verdict.Action.CLOSE) {
+            disconnect(verdict.code(), "it hangs up on " + message.topic());
             return;
         }
-        if (incoming.topic().startsWith(Scenario.BATCH_TOPIC)) {
-            publishBatch(broker.batches.read(incoming.topic(), qos, incoming.payload()), id);
-            return;
+        if (qos > 0) {
+            reply(qos == 1 ? MqttMessageType.PUBACK : MqttMessageType.PUBREC, id, verdict.code());
         }
-        Message message = broker.ledger.of(incoming.payload());
-        broker.trace.add(name + " receives PUBLISH " + id + " with QoS " + qos + ": " + message);
-        broker.ledger.published(message);
-        checkRate();
-        MqttMessageType response = qos == 1 ? MqttMessageType.PUBACK : MqttMessageType.PUBREC;
-        if (message.poison) {
-            close("poison message");
-        } else if (!broker.isWithinQuota()) {
-            close("over the quota");
-        } else if (qos == 0) {
-            deliver(incoming);
-        } else if (qos == 2 && session.unreleased.containsKey(id)) {
-            reply(response, id, 0);
-        } else if (v5 && broker.deniedSuffix != null && incoming.topic().endsWith(broker.deniedSuffix)) {
-            broker.ledger.rejected(message);
-            reply(response, id, NOT_AUTHORIZED);
-        } else if (session.unreleased.size() >= QUOTA) {
-            broker.ledger.require(!v5, "%s exceeds the Receive Maximum", message);
-            reply(response, id, v5 ? QUOTA_EXCEEDED : 0);
-        } else {
-            if (qos == 1) {
-                deliver(incoming);
-            } else {
-                session.unreleased.put(id, incoming);
+        // A broker need not read the alias of a message that it rejects or, with QoS 0, drops.
+        if (qos > 0 && verdict.code() == 0) {
+            aliases.put(number(message.properties(), MqttProperties.TOPIC_ALIAS, 0), message.topic());
+        }
+        if (verdict.equals(Verdict.ACCEPT)) {
+            if (qos == 2) {
+                session.unreleased.put(id, message);
             }
-            reply(response, id, 0);
+            if (qos < 2 || broker.choices.contains(Choice.DELIVERS_QOS_2_BEFORE_RELEASE)) {
+                deliver(message);
+            }
         }
     }
 
-    private void publishBatch(Message batch, int id) {
-        broker.trace.add(name + " receives PUBLISH " + id + ": " + batch);
-        batch.contents.forEach(broker.ledger::sent);
-        batch.contents.forEach(broker.ledger::publishedInBatch);
-        checkRate();
-        boolean tooLarge = !Receipt.isTopic(batch.topic) && batch.payload().length > broker.batches.maxBytes;
-        if (tooLarge && (!v5 || broker.batches.maxBytes % 2 == 0)) {
-            batch.contents.forEach(broker.ledger::rejected);
-            broker.ledger.batchReordered(batch);
-            close("the batch is too large");
-        } else if (tooLarge || (v5 && broker.deniedSuffix != null)) {
-            batch.contents.forEach(broker.ledger::rejected);
-            broker.ledger.batchReordered(batch);
-            reply(MqttMessageType.PUBACK, id, tooLarge ? PACKET_TOO_LARGE : NOT_AUTHORIZED);
-        } else {
-            reply(MqttMessageType.PUBACK, id, 0);
-            broker.batches.accept(batch);
+    private void release(int id) {
+        Publication released = session.unreleased.remove(id);
+        if (released != null && !broker.choices.contains(Choice.DELIVERS_QOS_2_BEFORE_RELEASE)) {
+            deliver(released);
         }
+        boolean unknown = released == null && broker.choices.contains(Choice.REPORTS_UNKNOWN_RELEASE);
+        reply(MqttMessageType.PUBCOMP, id, unknown ? PACKET_ID_NOT_FOUND : 0);
     }
 
-    /** Like a broker over its quota, it does not read the alias that a QoS 0 message defines. */
-    private String topic(MqttPublishVariableHeader header, int qos) {
-        int alias = number(header.properties(), MqttProperties.TOPIC_ALIAS, 0);
-        if (header.topicName().isEmpty()) {
-            return aliases.getOrDefault(alias, "unknown alias");
-        }
-        if (alias > 0 && qos > 0) {
-            aliases.put(alias, header.topicName());
-        }
-        return header.topicName();
+    private String topic(MqttPublishVariableHeader header) {
+        return header.topicName().isEmpty()
+                ? aliases.getOrDefault(number(header.properties(), MqttProperties.TOPIC_ALIAS, -1), "unknown alias")
+                : header.topicName();
     }
 
-    /** Allows the service's burst of a tenth of a second. */
-    private void checkRate() {
-        long now = broker.scheduler.nanoTime();
-        publishTimes.add(now);
-        publishTimes.removeIf(time -> now - time >= Duration.ofSeconds(1).toNanos());
-        broker.ledger.require(
-                broker.rateLimit == 0 || publishTimes.size() <= broker.rateLimit * 1.1 + 1,
-                "%s received %d messages in a second",
-                name,
-                publishTimes.size());
-    }
-
-    private void deliver(Incoming incoming) {
-        Message message = broker.ledger.of(incoming.payload());
-        broker.ledger.delivered(message, incoming.topic(), number);
-        if (incoming.retain()) {
-            broker.ledger.retainedAtDestination(message);
+    private void deliver(Publication message) {
+        if (broker.allows(policy -> policy.routes(this, message))) {
+            broker.route(message, session);
         }
     }
 
     private void acknowledged(@Nullable Outgoing outgoing) {
-        if (outgoing != null && !outgoing.copy() && outgoing.message().contents == null) {
-            broker.ledger.acknowledgedToSource(outgoing.message());
+        if (outgoing != null) {
+            broker.policies.forEach(policy -> policy.acknowledged(outgoing));
         }
     }
 
@@ -290,23 +258,35 @@ final class ModelConnection implements Link.Endpoint {
                 .stream()
                 .mapToInt(property -> (Integer) property.value())
                 .sum();
+        List<Outgoing> copies = new ArrayList<>();
         for (MqttTopicSubscription requested : subscribe.payload().topicSubscriptions()) {
-            Subscription subscription = new Subscription(
-                    requested.qualityOfService().value(),
-                    identifier,
-                    requested.option().isRetainAsPublished());
-            boolean isNew = session.subscriptions.put(requested.topicFilter(), subscription) == null;
-            int retainHandling = requested.option().retainHandling().value();
-            if (retainHandling == 0 || (retainHandling == 1 && isNew)) {
-                broker.retained().stream()
-                        .filter(message -> new TopicFilter(requested.topicFilter()).matches(message.topic))
-                        .forEach(message -> session.queued.add(
-                                new Outgoing(message, Math.min(message.qos, subscription.qos()), subscription, true)));
+            Verdict verdict = broker.decide(policy -> policy.onSubscribe(this, requested));
+            switch (verdict.action()) {
+                case CLOSE -> {
+                    disconnect(verdict.code(), "it hangs up on " + requested.topicFilter());
+                    return;
+                }
+                case REJECT -> suback.addGrantedQos(MqttQoS.FAILURE);
+                case ACCEPT -> {
+                    copies.addAll(grant(requested.topicFilter(), new Subscription(requested.option(), identifier)));
+                    suback.addGrantedQos(requested.qualityOfService());
+                }
             }
-            suback.addGrantedQos(requested.qualityOfService());
         }
         send(suback.build());
-        sendQueued();
+        copies.forEach(copy -> broker.queue(session, copy));
+    }
+
+    /** Returns the retained messages to send. */
+    private List<Outgoing> grant(String filter, Subscription subscription) {
+        boolean isNew = session.subscriptions.put(filter, subscription) == null;
+        int retainHandling = subscription.option().retainHandling().value();
+        boolean wanted = retainHandling == 0 || (retainHandling == 1 && isNew);
+        List<Outgoing> copies = broker.retained.values().stream()
+                .filter(message -> wanted && broker.matches(filter, message.topic()))
+                .map(message -> new Outgoing(message, subscription, true))
+                .toList();
+        return broker.allows(policy -> policy.sendsRetained(session, filter, copies)) ? copies : List.of();
     }
 
     private void unsubscribe(MqttUnsubscribeMessage unsubscribe, int id) {
@@ -322,29 +302,30 @@ final class ModelConnection implements Link.Endpoint {
         while (!session.queued.isEmpty() && session.inflight.size() < window) {
             Outgoing next = session.queued.remove();
             if (next.qos() > 0) {
-                session.inflight.put(++session.lastPacketId, next);
+                session.lastPacketId = session.lastPacketId % MAX_PACKET_ID + 1;
+                session.inflight.put(session.lastPacketId, next);
             }
             send(next, session.lastPacketId, false);
         }
     }
 
     private void send(Outgoing outgoing, int id, boolean duplicate) {
-        Message message = outgoing.message();
-        broker.trace.add(name + " sends PUBLISH " + id + ": " + message + (outgoing.copy() ? ", a retained copy" : ""));
-        if (message.contents == null) {
-            broker.ledger.sentBySource(message, duplicate);
-        }
+        Publication message = outgoing.message();
+        broker.policies.forEach(policy -> policy.sent(this, outgoing, duplicate));
         MqttProperties properties = new MqttProperties();
+        message.properties().listAll().stream()
+                .filter(property -> property.propertyId() != MqttProperties.TOPIC_ALIAS)
+                .forEach(properties::add);
         if (outgoing.subscription().identifier() > 0) {
             properties.add(new MqttProperties.IntegerProperty(
                     MqttProperties.SUBSCRIPTION_IDENTIFIER,
                     outgoing.subscription().identifier()));
         }
         boolean retain = outgoing.copy()
-                || (message.isRetained() && outgoing.subscription().retainAsPublished());
+                || (message.retain() && outgoing.subscription().option().isRetainAsPublished());
         send(new MqttPublishMessage(
                 header(outgoing.qos(), duplicate, retain),
-                new MqttPublishVariableHeader(message.topic, id, properties),
+                new MqttPublishVariableHeader(message.topic(), id, properties),
                 Unpooled.wrappedBuffer(message.payload())));
     }
 

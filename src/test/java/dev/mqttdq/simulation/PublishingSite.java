@@ -22,16 +22,46 @@ import dev.mqttdq.testkit.RemoteSide;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** The production connectors of several bridges, publishing from memory to one {@link DenyingBroker} in virtual time. */
+/** The production connectors of several bridges, publishing from memory to one broker in virtual time. */
 final class PublishingSite implements AutoCloseable {
+    /** The broker closes the connection on topics that start with this. */
+    static final String DENIED = "denied/";
+
+    /** What the broker has seen. */
+    static final class Traffic implements BrokerPolicy {
+        /** Topic, space and payload of each accepted message, in the order of first arrival. */
+        final Set<String> accepted = new LinkedHashSet<>();
+
+        int connections;
+        int pings;
+
+        @Override
+        public Verdict onConnect(ModelConnection connection) {
+            connections++;
+            return Verdict.ACCEPT;
+        }
+
+        @Override
+        public void routed(ModelBroker.Publication message) {
+            accepted.add(message.topic() + " " + message.text());
+        }
+
+        @Override
+        public boolean answersPing() {
+            pings++;
+            return true;
+        }
+    }
 
     /** The sending half of a bridge. */
     record Outbound(ConnectorPool connectors, List<MemoryQueue> partitions) {
@@ -63,7 +93,8 @@ final class PublishingSite implements AutoCloseable {
 
     final Random random;
     private final Scheduler scheduler;
-    final DenyingBroker broker;
+    final Traffic broker = new Traffic();
+    final Restrictions restrictions;
     final Link link;
 
     private final Trace trace;
@@ -76,8 +107,9 @@ final class PublishingSite implements AutoCloseable {
         scheduler = new Scheduler(random);
         trace = new Trace(scheduler);
         logs = new LogCapture(scheduler, trace);
-        broker = new DenyingBroker(trace);
-        link = new Link(scheduler, broker, roundTrip.dividedBy(2));
+        restrictions = new Restrictions(scheduler);
+        restrictions.hangsUpOn = topic -> topic.startsWith(DENIED);
+        link = new Link(scheduler, new ModelBroker("remote", trace::add, broker, restrictions), roundTrip.dividedBy(2));
         network = new Network(new SimulatedPlatform(scheduler, random, port -> link));
     }
 

@@ -33,13 +33,15 @@ final class ScriptedSite implements AutoCloseable {
     private static final Duration QUIET_TIME = Duration.ofMinutes(2);
 
     private final Random random = new Random(1);
-    private final Scheduler scheduler = new Scheduler(random);
+    final Scheduler scheduler = new Scheduler(random);
 
     final ScriptedBroker local = new ScriptedBroker();
     final ScriptedBroker cloud = new ScriptedBroker();
-    final Link uplink = new Link(scheduler, cloud, Duration.ofMillis(20));
 
-    private final Link loopback = new Link(scheduler, local, Duration.ofMillis(1));
+    /** A test may replace it before the start. */
+    Link uplink = new Link(scheduler, cloud, Duration.ofMillis(20));
+
+    final Link loopback = new Link(scheduler, local, Duration.ofMillis(1));
     private final AnnotationConfigApplicationContext context =
             new AnnotationConfigApplicationContext(Simulator.Flows.class);
     private final LogCapture logs = new LogCapture(scheduler, new Trace(scheduler));

@@ -237,6 +237,6 @@ class SessionScenariosTest {
         assertThat(site.cloud.filtersOf("device")).contains("a/#").doesNotContain("b/#");
         assertThat(site.local.values("a/1")).contains("for a");
         assertThat(site.bridge("a").status()).isEqualTo(BridgeStatus.OK);
-        assertThat(site.cloud.sessionsCreated).isOne();
+        assertThat(site.cloud.model.sessionsCreated).isOne();
     }
 }

@@ -1,6 +1,6 @@
 package dev.mqttdq.simulation;
 
-import static dev.mqttdq.simulation.DenyingBroker.DENIED;
+import static dev.mqttdq.simulation.PublishingSite.DENIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;

@@ -33,7 +33,7 @@ public final class SimulatedRemote implements AutoCloseable {
     private final LogCapture logs = new LogCapture(scheduler, trace);
     private final BridgeSettings defaults = bridge().build(Path.of(""));
     private final Ledger ledger = new Ledger(scheduler, trace, name -> Route.of(defaults, false));
-    private final ModelBroker broker = new ModelBroker("remote", scheduler, ledger, trace, 0, new Random(0));
+    private final ModelBroker broker = LedgerPolicy.broker("remote", scheduler, ledger, trace, 0, new Random(0));
     private final ConnectFilter filter = new ConnectFilter(broker);
     private final Link link = new Link(scheduler, filter, LATENCY);
     private final List<Message> messages = new ArrayList<>();
@@ -121,12 +121,12 @@ public final class SimulatedRemote implements AutoCloseable {
     }
 
     public void ignorePings() {
-        broker.ignoresPings = true;
+        broker.policy(Restrictions.class).ignoresPings = true;
     }
 
     /** The broker closes the connection on a message beyond this many in ten seconds; 0 for no limit. */
     public void setQuota(int messages) {
-        broker.quota = messages;
+        broker.policy(Restrictions.class).quota = messages;
     }
 
     public void repairLink() {

@@ -34,8 +34,8 @@ final class World {
         ledger = new Ledger(scheduler, trace, scenario::route);
         boolean profiled =
                 scenario.configuration(Scenario.MAIN_HOST).remotes().get("r").profile() != null;
-        local = new ModelBroker("local", scheduler, ledger, trace, 0, random);
-        remote = new ModelBroker("remote", scheduler, ledger, trace, profiled ? Scenario.PROFILE_RATE : 0, random);
+        local = LedgerPolicy.broker("local", scheduler, ledger, trace, 0, random);
+        remote = LedgerPolicy.broker("remote", scheduler, ledger, trace, profiled ? Scenario.PROFILE_RATE : 0, random);
         consumers =
                 new ModelConsumers(scheduler, ledger, scenario.consumers(), Duration.ofMillis(pick(List.of(1, 200))));
         latency = Duration.ofMillis(pick(List.of(2, 30, 300)));

@@ -1,0 +1,170 @@
+package dev.mqttdq.simulation;
+
+import dev.mqttdq.batch.Receipt;
+import dev.mqttdq.simulation.ModelBroker.Outgoing;
+import dev.mqttdq.simulation.ModelBroker.Publication;
+import dev.mqttdq.simulation.ModelBroker.Session;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Random;
+
+/** Reports a broker's traffic to the {@link Ledger}, and refuses poison messages and oversized batches. */
+final class LedgerPolicy implements BrokerPolicy {
+    private static final int PACKET_TOO_LARGE = 0x95;
+
+    final BatchRelay batches;
+    private final Scheduler scheduler;
+    private final Ledger ledger;
+    private final int rateLimit;
+    private final Map<ModelConnection, Deque<Long>> publishTimes = new HashMap<>();
+
+    private LedgerPolicy(BatchRelay batches, Scheduler scheduler, Ledger ledger, int rateLimit) {
+        this.batches = batches;
+        this.scheduler = scheduler;
+        this.ledger = ledger;
+        this.rateLimit = rateLimit;
+    }
+
+    /**
+     * A broker with this policy, {@link Restrictions} and mosquitto's limits.
+     *
+     * @param rateLimit the messages per second and connection that the service must not exceed; 0 for no limit
+     */
+    static ModelBroker broker(
+            String name, Scheduler scheduler, Ledger ledger, Trace trace, int rateLimit, Random random) {
+        ModelBroker broker = new ModelBroker(name, trace::add, new Restrictions(scheduler), new MosquittoPolicy());
+        BatchRelay batches = new BatchRelay(broker, scheduler, ledger, random);
+        broker.policies.add(0, new LedgerPolicy(batches, scheduler, ledger, rateLimit));
+        return broker;
+    }
+
+    private static boolean isMarker(String topic) {
+        return topic.startsWith("$");
+    }
+
+    /** Or a receipt. */
+    private static boolean isBatch(String topic) {
+        return topic.startsWith(Scenario.BATCH_TOPIC);
+    }
+
+    private Message read(Publication message) {
+        return isBatch(message.topic())
+                ? batches.read(message.topic(), message.qos(), message.payload())
+                : ledger.of(message.payload());
+    }
+
+    @Override
+    public void written(byte[] packet) {
+        String topic = WireTap.topic(packet);
+        if (!isMarker(topic) && !isBatch(topic) && Message.endsWithId(packet)) {
+            ledger.sent(ledger.find(packet, packet.length));
+        }
+    }
+
+    @Override
+    public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
+        if (!isBatch(message.topic())) {
+            return !isMarker(message.topic()) && read(message).poison ? Verdict.CLOSE : Verdict.ACCEPT;
+        }
+        if (Receipt.isTopic(message.topic()) || message.payload().length <= batches.maxBytes) {
+            return Verdict.ACCEPT;
+        }
+        return connection.v5 && batches.maxBytes % 2 == 1 ? Verdict.reject(PACKET_TOO_LARGE) : Verdict.CLOSE;
+    }
+
+    @Override
+    public void decided(ModelConnection connection, Publication publication, Verdict verdict) {
+        if (isMarker(publication.topic())) {
+            return;
+        }
+        Message message = read(publication);
+        connection.broker.trace.accept(
+                connection.name + " receives PUBLISH with QoS " + publication.qos() + ": " + message);
+        checkRate(connection);
+        boolean rejected = verdict.action() == Verdict.Action.REJECT && verdict.code() != 0;
+        if (message.contents == null) {
+            ledger.published(message);
+            if (rejected) {
+                ledger.rejected(message);
+            }
+            return;
+        }
+        message.contents.forEach(ledger::sent);
+        message.contents.forEach(ledger::publishedInBatch);
+        if (!verdict.equals(Verdict.ACCEPT)) {
+            message.contents.forEach(ledger::rejected);
+            ledger.batchReordered(message);
+        }
+    }
+
+    /** Allows the service's burst of a tenth of a second. */
+    private void checkRate(ModelConnection connection) {
+        if (rateLimit > 0) {
+            long now = scheduler.nanoTime();
+            Deque<Long> times = publishTimes.computeIfAbsent(connection, any -> new ArrayDeque<>());
+            times.add(now);
+            times.removeIf(time -> now - time >= Duration.ofSeconds(1).toNanos());
+            ledger.require(
+                    times.size() <= rateLimit * 1.1 + 1,
+                    "%s received %d messages in a second",
+                    connection.name,
+                    times.size());
+        }
+    }
+
+    @Override
+    public boolean routes(ModelConnection connection, Publication publication) {
+        if (isMarker(publication.topic())) {
+            return true;
+        }
+        Message message = read(publication);
+        if (message.contents != null) {
+            batches.accept(message);
+        } else {
+            ledger.delivered(message, publication.topic(), connection.number);
+            if (publication.retain()) {
+                ledger.retainedAtDestination(message);
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public boolean queues(Session session, Outgoing outgoing) {
+        Message message = outgoing.message().tracked();
+        if (message != null && !outgoing.copy()) {
+            message.guaranteed |= outgoing.qos() > 0;
+        }
+        return true;
+    }
+
+    @Override
+    public void sent(ModelConnection connection, Outgoing outgoing, boolean duplicate) {
+        Message message = outgoing.message().tracked();
+        if (message != null) {
+            connection.broker.trace.accept(
+                    connection.name + " sends PUBLISH: " + message + (outgoing.copy() ? ", a retained copy" : ""));
+            if (message.contents == null) {
+                ledger.sentBySource(message, duplicate);
+            }
+        }
+    }
+
+    @Override
+    public void acknowledged(Outgoing outgoing) {
+        Message message = outgoing.message().tracked();
+        if (message != null && !outgoing.copy() && message.contents == null) {
+            ledger.acknowledgedToSource(message);
+        }
+    }
+
+    @Override
+    public void lost(Outgoing outgoing) {
+        if (outgoing.message().tracked() != null) {
+            ledger.lostAtSource(outgoing.message().tracked());
+        }
+    }
+}
