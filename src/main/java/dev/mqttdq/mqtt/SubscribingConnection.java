@@ -1,9 +1,11 @@
 package dev.mqttdq.mqtt;
 
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Suback;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,5 +45,13 @@ public interface SubscribingConnection extends MqttConnection {
     /** The other bridges that keep this subscriber from receiving messages on a shared session; empty if there are none. */
     default List<String> blockedBy() {
         return List.of();
+    }
+
+    /**
+     * Disconnects, and passes on the messages that the broker has sent until then, on the I/O thread. They cannot be
+     * acknowledged. Completes when the socket is closed. A shared connection stays open, and completes at once.
+     */
+    default CompletableFuture<?> receiveUntilClosed(Consumer<InboundPublish> late) {
+        return CompletableFuture.completedFuture(null);
     }
 }

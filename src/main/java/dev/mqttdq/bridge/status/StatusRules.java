@@ -30,6 +30,8 @@ public final class StatusRules {
     /** How long messages may wait without any acknowledgement before a bridge is no longer called ok. */
     public static final Duration STALL_LIMIT = Duration.ofSeconds(30);
 
+    private static final Duration NOTICEABLE_DELAY = Duration.ofSeconds(3);
+
     /** The labels of the drop reasons whose messages are kept as dead letters. */
     private static final Set<String> DEAD_LETTER_REASONS = Stream.of(
                     DropReason.HUNG_UP,
@@ -91,6 +93,12 @@ public final class StatusRules {
                 && bridge.link().bottleneck() == Bottleneck.WINDOW
                 && bridge.oldestAgeMs() > STALL_LIMIT.toMillis()) {
             return "The in-flight window limits throughput: set max_inflight = auto";
+        }
+        if (finding == Finding.OK
+                && bridge.link().bottleneck() == Bottleneck.RECEIVE_MAXIMUM
+                && bridge.oldestAgeMs() > NOTICEABLE_DELAY.toMillis()) {
+            return "The remote's in-flight limit (Receive Maximum) limits throughput: raise it at the remote"
+                    + " (mqtt.max_inflight in EMQX), raise pool_size and buffer_pool_size, or set batch.topic";
         }
         return finding == Finding.OK && bridge.outlook().fullAt() != null
                 ? "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes"

@@ -5,6 +5,7 @@ import dev.mqttdq.config.value.Live;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Quiet;
+import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.message.TopicPrefix;
@@ -172,5 +173,14 @@ public record BridgeSettings(
     public enum RemoteSession {
         CLEAN,
         PERSISTENT
+    }
+
+    /** Whether the settings and the remote's profile give the message the retain flag. */
+    public boolean retainsAtRemote(BridgeMessage message) {
+        Profile profile = remote.profile();
+        return remoteRetain.apply(message.retain())
+                && (profile == null
+                        || (remote.profileLimits().limitsOf(profile).retained()
+                                && profile.allowsRetain(remoteTopic(message.topic()), message.payload().length)));
     }
 }

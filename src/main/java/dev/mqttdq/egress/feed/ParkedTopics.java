@@ -2,6 +2,7 @@ package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
+import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
 import dev.mqttdq.egress.flow.TopicIntervals;
 import dev.mqttdq.egress.retry.AttemptHistory;
@@ -53,6 +54,7 @@ final class ParkedTopics {
     private final AttemptHistory attempts;
     private final Set<Long> inflight;
     private final TopicIntervals intervals = new TopicIntervals();
+    private final TopicIntervals retainedIntervals = new TopicIntervals();
     private final Map<String, Parked> parked = new HashMap<>();
     private final Deque<StoredMessage> ready = new ArrayDeque<>();
 
@@ -115,9 +117,15 @@ final class ParkedTopics {
     /** The next message of a resumed topic, or null. */
     @Nullable
     StoredMessage poll() {
-        StoredMessage resumed = ready.poll();
-        fetched -= resumed == null ? 0 : 1;
-        return resumed;
+        for (StoredMessage resumed; (resumed = ready.poll()) != null; ) {
+            fetched--;
+            long nanos = untilRetainable(resumed);
+            if (nanos <= 0) {
+                return resumed;
+            }
+            park(resumed, Duration.ofNanos(nanos));
+        }
+        return null;
     }
 
     /** Parks a message that may not be sent yet, and returns whether it did. */
@@ -135,6 +143,7 @@ final class ParkedTopics {
             return true;
         }
         long nanos = Math.max(attempts.untilRetry(message.offset(), loop.nanoTime()), untilInterval(topic));
+        nanos = Math.max(nanos, untilRetainable(message));
         if (nanos > 0) {
             park(message, Duration.ofNanos(nanos));
         }
@@ -154,8 +163,26 @@ final class ParkedTopics {
         parked.computeIfAbsent(message.message().topic(), Parked::new).parkFor(message.offset(), weight, delay);
     }
 
-    void startInterval(String topic, long nowNanos) {
+    void startInterval(StoredMessage sent, long nowNanos) {
+        String topic = sent.message().topic();
         intervals.sent(topic, settings.get().topicInterval(), nowNanos);
+        Duration interval = retainedInterval(sent);
+        if (!interval.isZero()) {
+            retainedIntervals.sent(topic, interval, nowNanos);
+        }
+    }
+
+    /** Zero unless the message is retained, and the remote's profile spaces the retained messages of a topic. */
+    private Duration retainedInterval(StoredMessage stored) {
+        BridgeSettings bridge = settings.get();
+        Profile profile = bridge.remote().profile();
+        return profile != null && bridge.retainsAtRemote(stored.message()) && !Append.isReplayed(stored.key())
+                ? profile.retainedTopicInterval()
+                : Duration.ZERO;
+    }
+
+    private long untilRetainable(StoredMessage stored) {
+        return retainedIntervals.remaining(stored.message().topic(), retainedInterval(stored), loop.nanoTime());
     }
 
     void cancelInterval(String topic) {

@@ -196,7 +196,7 @@ public final class PartitionFeed {
         StoredMessage message = delivery.message();
         Delivery earlier = inflight.put(message.offset(), delivery);
         Assert.state(earlier == null, "a message is in flight twice");
-        parked.startInterval(message.message().topic(), loop.nanoTime());
+        parked.startInterval(message, loop.nanoTime());
     }
 
     /** Settles a message; a published one with the next {@link #recordPublished}. */

@@ -44,6 +44,11 @@ public final class FlowControl {
         return wait == 0;
     }
 
+    /** Call it after {@link #acquire} if the message is retained. */
+    public void sentRetained(long now) {
+        throttledUntil = now + link.chargeRetained(now);
+    }
+
     /** Nanoseconds until a rate limit should be tried again; zero or less if none is reached. */
     public long throttledFor(long now) {
         return throttledUntil - now;

@@ -130,4 +130,9 @@ public final class LinkShare implements AutoCloseable {
     public void close() {
         link.remove(member);
     }
+
+    /** Counts a retained message, and returns the nanoseconds until the remote can retain another. */
+    long chargeRetained(long now) {
+        return link.retainedRate().charge(now).toNanos();
+    }
 }

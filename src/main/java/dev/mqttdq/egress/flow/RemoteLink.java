@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.flow;
 
+import dev.mqttdq.loop.RateLimit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
@@ -59,14 +60,16 @@ final class RemoteLink {
     }
 
     private final long maxBytesPerSecond;
+    private final RateLimit retainedRate;
     private final List<Member> members = new ArrayList<>();
     private final WindowController controller = new WindowController();
     private long delivered;
     private long repaidAt;
     private volatile boolean managed;
 
-    /** @param maxBytesPerSecond 0 for no cap */
-    RemoteLink(long maxBytesPerSecond) {
+    /** Both rates are 0 for no cap. */
+    RemoteLink(long maxBytesPerSecond, int maxRetainedPerSecond) {
+        retainedRate = new RateLimit(maxRetainedPerSecond);
         this.maxBytesPerSecond = maxBytesPerSecond;
     }
 
@@ -78,6 +81,10 @@ final class RemoteLink {
     synchronized void remove(Member member) {
         members.remove(member);
         rank();
+    }
+
+    RateLimit retainedRate() {
+        return retainedRate;
     }
 
     synchronized boolean isUnused() {

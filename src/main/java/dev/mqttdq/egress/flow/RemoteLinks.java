@@ -15,8 +15,9 @@ public final class RemoteLinks {
         byRemote.values().removeIf(RemoteLink::isUnused);
         BrokerSettings remote = bridge.remote();
         RemoteLink link = byRemote.computeIfAbsent(
-                remote.key() + " " + remote.server() + " " + remote.link().maxBytesPerSecond(),
-                key -> new RemoteLink(remote.link().maxBytesPerSecond()));
+                remote.key() + " " + remote.server() + " " + remote.link().maxBytesPerSecond() + " "
+                        + remote.maxRetainedRate(),
+                key -> new RemoteLink(remote.link().maxBytesPerSecond(), remote.maxRetainedRate()));
         return new LinkShare(
                 link,
                 bridge.priority(),

@@ -179,6 +179,9 @@ public final class MessageSender extends Sender implements Delivery.Owner {
             outcomes().drop(feed, stored, impossible.reason(), 0, impossible.detail());
         } else if (outgoing instanceof Outgoing.Send send) {
             OutboundPublish publish = send.publish();
+            if (publish.retain()) {
+                flow.sentRetained(now);
+            }
             if (send.lowered()) {
                 logDowngrade(publish);
             }

@@ -64,6 +64,9 @@ public final class SupervisedConnection {
 
     private static final Logger log = LoggerFactory.getLogger(SupervisedConnection.class);
     private static final Duration PROVEN_AFTER = Duration.ofSeconds(60);
+
+    /** The local broker's maximum back-off, so that two clients with one ID do not displace each other faster. */
+    private static final Duration STABLE_AFTER = Duration.ofSeconds(10);
     /** Keeps users that disagree on the settings, during a reload, from reconnecting in a tight loop. */
     private static final Duration OWN_RECONNECT_DELAY = Duration.ofMillis(500);
 
@@ -331,9 +334,14 @@ public final class SupervisedConnection {
         attempt = null;
         which.connection.abort();
         state = State.WAITING;
-        Duration delay = reason.isOwnReconnect()
-                ? OWN_RECONNECT_DELAY
-                : nextDelay(which.settings, wasConnected || reason.isFailedSessionCheck());
+        Duration delay;
+        if (reason.isOwnReconnect()) {
+            delay = OWN_RECONNECT_DELAY;
+        } else if (awaitsLocalBroker(which.settings, reason, wasConnected)) {
+            delay = backOff.untilLocalBrokerPoll();
+        } else {
+            delay = nextDelay(which.settings, wasConnected || reason.isFailedSessionCheck());
+        }
         log.debug("{}: {}; next attempt in {} ms", which.settings.clientId(), reason.getMessage(), delay.toMillis());
         changes.disconnected(this, which.settings.server(), reason);
         outageReported = !wasConnected;
@@ -362,6 +370,15 @@ public final class SupervisedConnection {
             changes.disconnected(this, next.server(), reason);
             role.listener().disconnected(reason);
         }
+    }
+
+    /** Whether a subscriber's local broker is down, or has just closed a stable connection and may be restarting. */
+    private boolean awaitsLocalBroker(ConnectionSettings failed, RemoteException reason, boolean wasConnected) {
+        BrokerSettings broker = failed.broker();
+        return failed.receiving()
+                && broker.isLocal()
+                && broker.link().maxReconnectDelay() == null
+                && (wasConnected ? loop.nanoTime() - connectedSince > STABLE_AFTER.toNanos() : reason.isNotListening());
     }
 
     private BackOff delays(ConnectionSettings attempted) {

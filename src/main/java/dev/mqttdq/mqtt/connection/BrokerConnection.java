@@ -42,6 +42,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -309,6 +310,17 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     @Override
     public void disconnect() {
         execute(() -> close(ConnectHandler::disconnect));
+    }
+
+    @Override
+    public CompletableFuture<?> receiveUntilClosed(Consumer<InboundPublish> late) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        execute(() -> {
+            pipeline().connect.passLateMessages(late);
+            disconnect();
+        });
+        pipeline().channel.closeFuture().addListener(any -> done.complete(null));
+        return done;
     }
 
     @Override

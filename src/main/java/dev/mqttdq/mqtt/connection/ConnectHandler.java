@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt.connection;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.MqttFrameDecoder;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -16,12 +17,15 @@ import io.netty.handler.codec.http.websocketx.WebSocketClientProtocolHandler.Cli
 import io.netty.handler.codec.mqtt.MqttConnAckMessage;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageType;
+import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
 import java.io.EOFException;
 import java.io.IOException;
 import java.security.cert.CertificateException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Handles CONNECT, CONNACK and DISCONNECT. Later handlers see only valid packets of an accepted connection. */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
@@ -54,6 +58,7 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
     private State state = State.TRANSPORT_HANDSHAKE;
     private long decoded;
     private boolean readPacket;
+    private @Nullable Consumer<InboundPublish> lateMessages;
     private boolean unanswered;
 
     ConnectHandler(
@@ -86,6 +91,11 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** Without this, messages that arrive after DISCONNECT are ignored. */
+    void passLateMessages(Consumer<InboundPublish> receiver) {
+        lateMessages = receiver;
+    }
+
     private void sendConnect() {
         if (state == State.TRANSPORT_HANDSHAKE) {
             state = State.AWAITING_CONNACK;
@@ -99,6 +109,9 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
         decoded++;
         readPacket = true;
         if (state == State.CLOSED) {
+            if (lateMessages != null && packet instanceof MqttPublishMessage publish) {
+                lateMessages.accept(Packets.inbound(publish));
+            }
             ReferenceCountUtil.release(packet);
         } else if (!(packet instanceof MqttMessage message)) {
             ctx.fireChannelRead(packet);

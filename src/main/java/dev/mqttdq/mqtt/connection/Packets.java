@@ -4,6 +4,7 @@ import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.packet.Connack;
@@ -139,12 +140,15 @@ public final class Packets {
         return number(message, MqttProperties.TOPIC_ALIAS_MAXIMUM, 0);
     }
 
-    /** With Retain As Published and No Local, which a shared subscription must not have (section 3.8.3.1). */
+    /** With Retain As Published and No Local, which a shared subscription or queue must not have (section 3.8.3.1). */
     static MqttMessage subscribe(int packetId, String filter, int identifier, Qos qos, int retainHandling, boolean v5) {
         MqttQoS level = MqttQoS.valueOf(qos.value());
         MqttSubscriptionOption option = v5
                 ? new MqttSubscriptionOption(
-                        level, !filter.startsWith("$share/"), true, RetainedHandlingPolicy.valueOf(retainHandling))
+                        level,
+                        !filter.startsWith("$share/") && !TopicFilter.isBrokerQueue(filter),
+                        true,
+                        RetainedHandlingPolicy.valueOf(retainHandling))
                 : MqttSubscriptionOption.onlyFromQos(level);
         MqttProperties properties = new MqttProperties();
         if (v5 && identifier > 0) {

@@ -6,6 +6,7 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.transport.Causes;
 import io.netty.handler.proxy.ProxyConnectException;
 import java.io.EOFException;
+import java.net.ConnectException;
 import java.net.SocketException;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,7 @@ public class RemoteException extends RuntimeException {
         OWN_RECONNECT,
         EXPLAINED,
         SESSION_CHECK,
+        NOT_LISTENING,
         UNANSWERED_CONNECT
     }
 
@@ -94,7 +96,14 @@ public class RemoteException extends RuntimeException {
         String proxy = cause instanceof ProxyConnectException ? "the proxy refused the tunnel: " : "";
         return new RemoteException(
                 Reason.CONNECT_FAILED,
-                "connection failed: " + proxy + broker.broker().hideIn(Causes.deepest(cause)));
+                0,
+                "connection failed: " + proxy + broker.broker().hideIn(Causes.deepest(cause)),
+                cause instanceof ConnectException && proxy.isEmpty() ? Kind.NOT_LISTENING : Kind.OTHER);
+    }
+
+    /** Whether the TCP connection was not established, so that the attempt has cost the broker nothing. */
+    public boolean isNotListening() {
+        return kind == Kind.NOT_LISTENING;
     }
 
     /** This service replaces a working connection; that says nothing about the broker or a message. */

@@ -96,7 +96,7 @@ class RemoteLinkTest {
         Simulation(int kbit, int rttMillis, int cap) {
             this.kbit = kbit;
             rtt = rttMillis * MILLI;
-            remote = new RemoteLink(cap);
+            remote = new RemoteLink(cap, 0);
         }
 
         Simulation connect(int count, int priority) {
