@@ -3,6 +3,9 @@ spring:
     banner-mode: "off"
     # StartReport logs the start instead.
     log-startup-info: false
+  lifecycle:
+    # The bridges stop after the web server, so a slow request must not use up the supervisor's grace period.
+    timeout-per-shutdown-phase: 10s
   autoconfigure:
     # ErrorReport writes the error responses instead.
     exclude: org.springframework.boot.webmvc.autoconfigure.error.ErrorMvcAutoConfiguration

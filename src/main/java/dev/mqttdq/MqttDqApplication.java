@@ -10,7 +10,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
 
 /** Starts the service: bridges from the local MQTT broker to remote ones through queues on disk. */
-@SpringBootApplication
+@SpringBootApplication(proxyBeanMethods = false)
 public class MqttDqApplication {
 
     /** The clock for delays; the system's time of day may jump. */
@@ -37,11 +37,14 @@ public class MqttDqApplication {
             System.setProperty("jdk.nio.maxCachedBufferSize", Integer.toString(1 << 20));
             // Leak detection records a stack trace for one buffer in 128. Only tests need it.
             System.setProperty("io.netty.leakDetection.level", "disabled");
-            // A broker's address can change, so each connection attempt resolves its name again.
+            // Otherwise the first buffer loads the flight recorder.
+System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
+// A broker's address can change, so each connection attempt resolves its name again.
             Security.setProperty("networkaddress.cache.ttl", "0");
             Security.setProperty("networkaddress.cache.negative.ttl", "0");
             SpringApplication application = new SpringApplication(MqttDqApplication.class);
             application.addListeners(new ConfigMapStartup());
+            application.setApplicationContextFactory(new ServiceContext.Factory());
             application.run(args);
         }
     }

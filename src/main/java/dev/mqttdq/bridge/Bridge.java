@@ -313,11 +313,15 @@ final class Bridge implements Running {
             if (replays != null) {
                 replays.stop();
             }
-            inbound.drainAndStop();
-            if (unbatcher != null) {
-                unbatcher.stop();
-            }
-            connectors.stop(INFLIGHT_GRACE);
+            try {
+connectors.stop(INFLIGHT_GRACE);
+} finally {
+// The source stops last, because its broker may drop messages from then on.
+inbound.drainAndStop();
+}
+if (unbatcher != null) {
+unbatcher.stop();
+}
         } finally {
             partitions.close();
             ingressLoop.close();

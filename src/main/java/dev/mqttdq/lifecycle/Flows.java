@@ -90,4 +90,9 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
     public synchronized void remove(IntegrationFlowRegistration flow) {
         flow.destroy();
     }
+
+    /** Delays all changes during a task. Flows are beans, which must not be added while Spring creates the others. */
+    public synchronized void whileUnchanged(Runnable task) {
+        task.run();
+    }
 }

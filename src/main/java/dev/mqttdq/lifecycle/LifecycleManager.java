@@ -60,6 +60,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     /** A request that creates a unit waits this long for it to open, so that the response usually shows it running. */
     private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
 
+    /** Below the phases of Spring Boot's web servers, and above those of Spring Integration's endpoints. */
+    private static final int BEFORE_WEB_SERVER = DEFAULT_PHASE - 4096;
+
     private final Kind kind;
     private final ActiveConfiguration configurations;
     private final SessionStore sessions;
@@ -81,6 +84,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     /** Why nothing may start; null if it may. */
     private volatile @Nullable String standby;
 
+    private volatile boolean outlivesWebServer;
     private volatile boolean draining;
     private volatile boolean running;
     /** Whether it is running and still accepts changes. */
@@ -218,6 +222,20 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         if (!configurations.isComplete()) {
             configurations.whenComplete(this::begin);
         }
+    }
+
+    /** Starts, and waits for the units that open quickly. The manager then also stops after the web server. */
+    public final void startBeforeWebServer() {
+        outlivesWebServer = true;
+        start();
+        if (!all.isEmpty() && !hasRun(() -> {}, OPEN_TIMEOUT)) {
+            log.debug("The web server starts while a {} is still opening", kind.label());
+        }
+    }
+
+    @Override
+    public int getPhase() {
+        return outlivesWebServer ? BEFORE_WEB_SERVER : DEFAULT_PHASE;
     }
 
     protected final void reconcileSoon() {

@@ -335,9 +335,9 @@ final class MessageQueue implements Running {
         return store.snapshot();
     }
 
-    /** Stops receiving and dispatching, and gives consumers a moment to acknowledge their messages in flight. */
+    /** Stops dispatching, and gives consumers a moment to acknowledge their messages in flight. */
     void quiesce() throws InterruptedException {
-        inbound.drain();
+        
         CompletableFuture<Void> acknowledged = new CompletableFuture<>();
         withDispatcher(target -> target.pause(() -> acknowledged.complete(null)));
         loop.await(acknowledged, ANSWER_GRACE);
@@ -347,7 +347,7 @@ final class MessageQueue implements Running {
     public void stop() throws InterruptedException {
         context.subscriptions().serve(this, Set.of());
         try {
-            inbound.stop();
+inbound.drainAndStop();
         } finally {
             store.close();
             deadLetters.close(context.network().platform().waiter());

@@ -354,6 +354,6 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public int getPhase() {
-        return PHASE;
+        return Math.min(PHASE, super.getPhase());
     }
 }

@@ -22,6 +22,7 @@ import java.util.concurrent.Flow.Subscription;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -44,16 +45,21 @@ public final class PeerClient implements AutoCloseable {
     private final PeerAccess access;
     private final ExecutorService threads =
             Executors.newFixedThreadPool(THREADS, task -> new Thread(task, "cluster-peers"));
-    private final HttpClient http;
+
+    /** Created on first use, because loading TLS delays the start of an instance without peers. */
+    private final SingletonSupplier<HttpClient> http = SingletonSupplier.of(this::newHttpClient);
 
     public PeerClient(PeerAccess access) {
         this.access = access;
+    }
+
+    private HttpClient newHttpClient() {
         HttpClient.Builder builder = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .followRedirects(HttpClient.Redirect.NEVER)
                 .proxy(HttpClient.Builder.NO_PROXY)
                 .executor(threads);
-        http = (access.tls() == null ? builder : builder.sslContext(access.tls())).build();
+        return (access.tls() == null ? builder : builder.sslContext(access.tls())).build();
     }
 
     public CompletableFuture<NodeView> ask(ServerAddress address, Duration limit) {
@@ -95,12 +101,13 @@ public final class PeerClient implements AutoCloseable {
         }
         CompletableFuture<HttpResponse<byte[]>> exchange;
         try {
-            exchange = http.sendAsync(
-                    request.build(),
-                    head -> new AnswerBody(
-                            any && head.statusCode() != 401 ? null : problem(head),
-                            any ? MAX_FORWARDED_BYTES : MAX_ANSWER_BYTES,
-                            any ? "" : ": is it another service?"));
+            exchange = http.obtain()
+                    .sendAsync(
+                            request.build(),
+                            head -> new AnswerBody(
+                                    any && head.statusCode() != 401 ? null : problem(head),
+                                    any ? MAX_FORWARDED_BYTES : MAX_ANSWER_BYTES,
+                                    any ? "" : ": is it another service?"));
         } catch (RejectedExecutionException e) {
             // Closing a loop does not wait for its current task, so a poll can arrive after close().
             return CompletableFuture.failedFuture(new PeerException("was not queried: this instance is shutting down"));
