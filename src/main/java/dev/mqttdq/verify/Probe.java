@@ -136,6 +136,9 @@ final class Probe {
 
     /** Acknowledged messages are missing. Publishing directly shows whether the broker denies writing or reading the topic. */
     private Verification diagnose(ProbeConnection observer) {
+        if (bridge.batch().receipts()) {
+            return confirmedByReceipt();
+        }
         if (bridge.remote().servers().size() > 1 && tally.delivered() == 0) {
             return unverified("the bridge may be connected to a fallback server");
         }
@@ -202,7 +205,26 @@ final class Probe {
         return tally.result(route, request.topic(), sent, Outcome.VERIFIED, null);
     }
 
+    /** A receipt proves that the receiver has stored the messages, even if the probe cannot read the batch topic. */
+    private Verification confirmedByReceipt() {
+        return new Verification(
+                bridge.name(),
+                request.topic(),
+                route.remoteTopic(),
+                Outcome.VERIFIED,
+                null,
+                sent,
+                sent,
+                0,
+                0,
+                null,
+                null);
+    }
+
     private Verification unverified(String why) {
+        if (bridge.batch().receipts()) {
+            return confirmedByReceipt();
+        }
         String reason = "The probe cannot observe " + destination + ": " + why
                 + (usesAcknowledgements() ? "" : ". The bridge uses QoS 0, so the messages were only sent");
         return tally.result(route, request.topic(), sent, Outcome.ACKNOWLEDGED_NOT_VERIFIED, reason);

@@ -28,7 +28,7 @@ public record Verification(
         @Nullable Long maxLatencyMs) {
 
     public enum Outcome implements Labelled {
-        /** An independent subscriber at the destination received every message. */
+        /** An independent subscriber at the destination received every message, or a receipt confirmed them. */
         VERIFIED,
         /** The destination acknowledged the messages to the bridge, but the probe could not observe them. */
         ACKNOWLEDGED_NOT_VERIFIED,
