@@ -40,6 +40,8 @@ public final class Echoes {
                 remember(tag);
             } else if (returned.contains(tag) || topic.equals(properties.responseTopic())) {
                 return false;
+            } else {
+                monitor.echoOnOtherTopic(topic);
             }
             if (tag.run() != null && isOfAnotherInstance(tag.run())) {
                 monitor.siteConflict(site, topic);

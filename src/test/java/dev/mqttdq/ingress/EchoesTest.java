@@ -2,6 +2,10 @@ package dev.mqttdq.ingress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.message.Hops;
@@ -15,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 class EchoesTest {
 
@@ -38,6 +43,24 @@ class EchoesTest {
         assertThat(echoes.skips("here", "reply", tagged)).isFalse();
         assertThat(echoes.skips("here", "request", tagged)).isTrue();
         assertThat(monitor.echoes()).isEqualTo(3);
+    }
+
+    @Test
+    void warnsOfASkippedMessageThatMayBeAReply() {
+        ListAppender<ILoggingEvent> events = new ListAppender<>();
+        events.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(SourceMonitor.class);
+        logger.addAppender(events);
+        logger.setLevel(Level.WARN);
+        try {
+            echoes.skips("here", "answer", tagged(ownRun, 0, MessageProperties.NONE));
+        } finally {
+            logger.detachAppender(events);
+            logger.setLevel(null);
+        }
+
+        assertThat(events.list)
+                .anyMatch(event -> event.getFormattedMessage().contains("answer was skipped as an echo"));
     }
 
     @Test

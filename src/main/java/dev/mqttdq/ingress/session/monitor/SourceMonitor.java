@@ -49,6 +49,7 @@ public final class SourceMonitor {
     private final LongSupplier nanoTime;
     private final Map<Kind, Raised> raised = new EnumMap<>(Kind.class);
     private final RepeatedWarning batchWarnings;
+    private final RepeatedWarning echoWarnings;
     private long sessionsLost;
     private long brokerDrops;
     private long echoes;
@@ -58,6 +59,7 @@ public final class SourceMonitor {
         this.name = name;
         this.nanoTime = nanoTime;
         batchWarnings = new RepeatedWarning(nanoTime);
+        echoWarnings = new RepeatedWarning(nanoTime);
     }
 
     /** The active warnings, most severe first. */
@@ -82,6 +84,16 @@ public final class SourceMonitor {
     /** Counts a message that is skipped because this site has forwarded it. */
     public synchronized void countEcho() {
         echoes++;
+    }
+
+    /** Only logs, because a broker that rewrites topics looks the same. */
+    public synchronized void echoOnOtherTopic(String topic) {
+        echoWarnings.warn(suppressed -> log.warn(
+                "{}: a message for {} was skipped as an echo although this site published it on another topic."
+                        + " If it is a reply, do not copy the user property mqtt-dq-site from the request{}",
+                name,
+                Printable.of(topic),
+                RepeatedWarning.suppressed(suppressed)));
     }
 
     synchronized void countLostSession() {
