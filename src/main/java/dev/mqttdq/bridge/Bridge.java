@@ -11,7 +11,6 @@ import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.egress.deadletter.DeadLetters;
-import dev.mqttdq.egress.poison.ControlCandidate;
 import dev.mqttdq.egress.retry.RetryAdvice;
 import dev.mqttdq.egress.send.RemotePublisher;
 import dev.mqttdq.ingress.EnqueueCounter;
@@ -60,7 +59,6 @@ final class Bridge implements Running {
     private static final Duration INFLIGHT_GRACE = Duration.ofSeconds(3);
     private static final Duration RETAINED_CHECK = Duration.ofSeconds(1);
     private static final Duration SURPLUS_CHECK = Duration.ofMillis(250);
-    private static final Duration CONTROL_SEARCH = Duration.ofSeconds(2);
 
     private final BridgeSettings settings;
     private final BridgeCounters counters;
@@ -221,19 +219,10 @@ final class Bridge implements Running {
             if (partitions.isSurplusEmpty()) {
                 // Deleting files blocks.
                 context.blockingTasks().execute(this::retireSurplus);
-            } else if (connectors.suspectsPoison()) {
-                offerControls();
+
             } else {
                 watchSurplus();
             }
-        });
-    }
-
-    private void offerControls() {
-        ControlCandidate.find(partitions.inOrder()).whenComplete((candidates, failure) -> {
-            // A partition that cannot be read reports that itself.
-            connectors.offerControls(failure == null ? candidates : List.of());
-            ingressLoop.schedule(CONTROL_SEARCH, this::watchSurplus);
         });
     }
 
@@ -313,15 +302,19 @@ final class Bridge implements Running {
             if (replays != null) {
                 replays.stop();
             }
+            if (!currentSettings.queue().storeQos0()) {
+                // QoS 0 messages would be dropped once the connectors have stopped.
+                inbound.drain();
+            }
             try {
-connectors.stop(INFLIGHT_GRACE);
-} finally {
-// The source stops last, because its broker may drop messages from then on.
-inbound.drainAndStop();
-}
-if (unbatcher != null) {
-unbatcher.stop();
-}
+                connectors.stop(INFLIGHT_GRACE);
+            } finally {
+                // The source stops last, because its broker may drop messages from then on.
+                inbound.drainAndStop();
+            }
+            if (unbatcher != null) {
+                unbatcher.stop();
+            }
         } finally {
             partitions.close();
             ingressLoop.close();

@@ -192,13 +192,6 @@ final class BridgePartitions {
         return List.copyOf(generations.get(hasSurplus() ? 1 : 0).queues);
     }
 
-    /** All generations, in the order in which they are published. */
-    synchronized List<List<PartitionQueue>> inOrder() {
-        return Stream.concat(generations.stream().skip(1), Stream.of(generations.get(0)))
-                .map(generation -> List.copyOf(generation.queues))
-                .toList();
-    }
-
     synchronized boolean hasSurplus() {
         return generations.size() > 1;
     }

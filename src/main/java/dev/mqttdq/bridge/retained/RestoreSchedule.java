@@ -91,6 +91,11 @@ final class RestoreSchedule {
         return now.epoch() != restored.epoch();
     }
 
+    /** Whether the remote was unreachable since the last restore. */
+    boolean hadOutage() {
+        return now.failedConnects() > restored.failedConnects();
+    }
+
     Progress progress() {
         return new Progress(now.connected() && !isReceiving() && now.dequeued() >= backlogEnd, hasGap(), precedence);
     }
@@ -113,7 +118,7 @@ final class RestoreSchedule {
         justRequested = restored.epoch() == 0
                 || now.reconnects() == restored.reconnects()
                 || now.poisonMessages() == restored.poisonMessages()
-                || now.failedConnects() > restored.failedConnects();
+                || hadOutage();
         restored = now;
         if (justRequested) {
             expectBacklog();

@@ -3,6 +3,7 @@ package dev.mqttdq.bridge.retained;
 import dev.mqttdq.bridge.retained.RestoreSchedule.Progress;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.ingress.IngressAdapter;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.IngressState.Presence;
@@ -126,7 +127,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         schedule.observe(totals);
         newSessions = ingress.epoch().newSessions();
         if (isActive() && opposite.size() == twoWay.names().size()) {
-            restoreIfDue();
+            restoreIfDue(connectors);
         }
         // A bridge that is being drained must not hold up the others.
         progress = source.presence() == Presence.STAYING ? schedule.progress() : new Progress(true, false, "");
@@ -155,10 +156,14 @@ public final class RetainedRestore implements RetainedReplay.Policy {
                 queue.dequeue());
     }
 
-    private void restoreIfDue() {
+    private void restoreIfDue(List<ConnectorSnapshot> connectors) {
+        // Each retry of a poison message causes a reconnect.
+        boolean onlyRetries = !schedule.hadOutage()
+                && connectors.stream()
+                        .anyMatch(connector -> connector.cause() == DeliveryProblem.Cause.POISON_SUSPECTED);
         List<Progress> others = opposite.stream().map(RetainedRestore::progress).toList();
         boolean afterGap = schedule.hasGap();
-        if (schedule.takeTurn(settings.restoreRetained(), others)) {
+        if (schedule.takeTurn(settings.restoreRetained() && !onlyRetries, others)) {
             // A remote that has lost its state needs back the messages that came from it, too.
             long lost = opposite.stream().mapToLong(other -> other.newSessions).sum();
             boolean includeOwn = lost != newSessionsAtRemote && others.stream().noneMatch(Progress::hasGap);
