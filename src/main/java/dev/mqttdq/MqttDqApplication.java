@@ -38,8 +38,8 @@ public class MqttDqApplication {
             // Leak detection records a stack trace for one buffer in 128. Only tests need it.
             System.setProperty("io.netty.leakDetection.level", "disabled");
             // Otherwise the first buffer loads the flight recorder.
-System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
-// A broker's address can change, so each connection attempt resolves its name again.
+            System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
+            // A broker's address can change, so each connection attempt resolves its name again.
             Security.setProperty("networkaddress.cache.ttl", "0");
             Security.setProperty("networkaddress.cache.negative.ttl", "0");
             SpringApplication application = new SpringApplication(MqttDqApplication.class);

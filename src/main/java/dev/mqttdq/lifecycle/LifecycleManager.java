@@ -124,6 +124,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         ends = new SessionCleanup(sessions, new ClientRuntime(loop, network, wallClock));
         handovers = new Handovers<>(ownership, this::handOver, this::isEnding);
         sessions.unsubscribeOnlyIf(this::isAgreed);
+        sessions.followNodeName(configurations);
         sessions.whenSaveFails(() -> loop.execute(this::scheduleRetry));
         followed = configurations.current();
         clustered = followed.cluster().enabled();

@@ -337,7 +337,7 @@ final class MessageQueue implements Running {
 
     /** Stops dispatching, and gives consumers a moment to acknowledge their messages in flight. */
     void quiesce() throws InterruptedException {
-        
+
         CompletableFuture<Void> acknowledged = new CompletableFuture<>();
         withDispatcher(target -> target.pause(() -> acknowledged.complete(null)));
         loop.await(acknowledged, ANSWER_GRACE);
@@ -347,7 +347,7 @@ final class MessageQueue implements Running {
     public void stop() throws InterruptedException {
         context.subscriptions().serve(this, Set.of());
         try {
-inbound.drainAndStop();
+            inbound.drainAndStop();
         } finally {
             store.close();
             deadLetters.close(context.network().platform().waiter());

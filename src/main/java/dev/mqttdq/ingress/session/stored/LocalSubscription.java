@@ -103,7 +103,9 @@ public record LocalSubscription(
     /** The client ID of the session that a bridge, configured or not, has at a broker. */
     public static Optional<String> storedClientId(String bridge, BrokerSettings source, SessionStore sessions) {
         sessions.claimLegacy(bridge, List.of(prefix(source) + bridge), source.server());
-        return sessions.claim(bridge, null, source.server());
+        return sessions.clientIds(bridge, source.server()).stream()
+                .filter(sessions.owners()::isOurs)
+                .findFirst();
     }
 
     /** After a rename, only the start of the ID can be compared. Otherwise a shortened prefix is recognized too. */

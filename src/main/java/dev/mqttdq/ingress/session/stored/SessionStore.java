@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress.session.stored;
 
+import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.message.TopicFilter;
@@ -48,6 +49,7 @@ public final class SessionStore {
 
     private final SessionEntries entries;
     private final DropBaselines dropBaselines;
+    private final SessionOwners owners;
 
     /** The protocol version of each session whose last connection did not use MQTT 5. */
     private final StoredProperties legacyProtocols;
@@ -63,6 +65,7 @@ public final class SessionStore {
     private volatile Map<List<String>, Map<String, String>> sharedSessions = Map.of();
 
     public SessionStore(Catalog catalog, String key) {
+        owners = new SessionOwners(catalog, key + ".owners");
         dropBaselines = new DropBaselines(catalog, key + ".drops");
         // A session works without its entry; only a later change of its filter might not be noticed.
         Consumer<String> onFailure = reason -> {
@@ -116,6 +119,15 @@ public final class SessionStore {
         return mayUnsubscribe.getAsBoolean();
     }
 
+    /** Protects the sessions of a former node name. Call it before any session is used. */
+    public synchronized void followNodeName(ActiveConfiguration configurations) {
+        owners.follow(configurations, entries.names());
+    }
+
+    public SessionOwners owners() {
+        return owners;
+    }
+
     public Set<String> allClientIds() {
         return entries.names();
     }
@@ -150,6 +162,7 @@ public final class SessionStore {
     public synchronized Optional<String> exclusiveClientId(BrokerSettings broker) {
         return Optional.ofNullable(exclusive.get(exclusiveKey(broker)))
                 .filter(key -> isAt(broker.server(), lines(key)))
+                .filter(owners::isOurs)
                 .map(SessionEntries::clientId);
     }
 
@@ -339,6 +352,7 @@ public final class SessionStore {
         dropBaselines.remove(clientId);
         entries.put(clientId, null);
         legacyProtocols.put(clientId, null);
+        owners.release(clientId);
         indexSharedSessions();
     }
 
@@ -351,7 +365,7 @@ public final class SessionStore {
                 .toList();
         Set<String> used = new HashSet<>(clientIds);
         return entries.names().stream()
-                .filter(clientId -> !used.contains(clientId))
+                .filter(clientId -> !used.contains(clientId) && owners.isOurs(clientId))
                 .filter(clientId -> bridges.stream().noneMatch(bridge -> isOf(bridge, clientId)))
                 .filter(clientId -> isAt(server, lines(clientId)))
                 .sorted()
