@@ -185,6 +185,9 @@ class MessageQueueModelTest extends EngineContract {
                     case 10 -> {
                         model.limits = limits(random);
                         queue.queue.reconfigure(settings(model));
+                        // Until the partition has applied the new limits, the old ones would expire messages.
+                        model.keepLimits(now.get());
+                        holdAgainst(queue, model);
                         now.addAndGet(random.nextInt(2_000));
                     }
                     default -> {
