@@ -1,4 +1,4 @@
-# docker build -t mqtt-dq:0.5.0 .   after packaging/release
+# docker build -t mqtt-dq:0.6.0 .   after packaging/release
 FROM eclipse-temurin:17-jre-noble AS layers
 WORKDIR /build
 COPY target/mqtt-dq.jar mqtt-dq.jar

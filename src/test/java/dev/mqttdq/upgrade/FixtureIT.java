@@ -50,6 +50,10 @@ class FixtureIT {
         return archives(ReleaseRecorder.SITE_AND_FLEET);
     }
 
+    static List<String> gapAndLimit() throws IOException {
+        return archives(ReleaseRecorder.GAP_AND_LIMIT);
+    }
+
     private static List<String> archives(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString())
@@ -163,6 +167,17 @@ class FixtureIT {
                         .start()
                         .awaitReady()) {
             SiteAndFleet.verify(service, cloud, siteId);
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("gapAndLimit")
+    @Tag("slow")
+    @RequiresPrograms("mosquitto")
+    void theGapInKeptMessagesAndTheConnectionLimitSurvive(String fixture, @TempDir Path directory) throws IOException {
+        Path data = restore(ReleaseRecorder.GAP_AND_LIMIT.resolve(fixture), directory);
+        try (GapAndLimit state = new GapAndLimit("gap-" + fixture, data)) {
+            state.startAndVerify();
         }
     }
 

@@ -39,6 +39,8 @@ class ReleaseRecorder {
 
     static final Path SITE_AND_FLEET = DIRECTORY.resolve("site-and-fleet");
 
+    static final Path GAP_AND_LIMIT = DIRECTORY.resolve("gap-and-limit");
+
     private static final Set<String> RELEASES_BEFORE_FORMAT_4 = Set.of("9966f4f", "a2d9aea", "423ecbbd");
     private static final Set<String> RELEASES_WITH_ONE_USAGE_TEXT = Set.of("9966f4f", "a2d9aea");
 
@@ -110,6 +112,20 @@ class ReleaseRecorder {
             old.terminate();
         }
         zip(data, Files.createDirectories(SITE_AND_FLEET).resolve(release + ".zip"));
+    }
+
+    @Test
+    void gapAndLimit(@TempDir Path directory) throws IOException {
+        assumeFalse(
+                RELEASES_BEFORE_FORMAT_4.contains(release) || release.equals("691928e9"),
+                "earlier releases have no such data");
+        Path data = directory.resolve("data");
+        try (GapAndLimit state = new GapAndLimit("record-gap", data);
+                ServiceProcess old = start(state.service)) {
+            state.fill(old);
+            old.terminate();
+        }
+        zip(data, Files.createDirectories(GAP_AND_LIMIT).resolve(release + ".zip"));
     }
 
     private ServiceProcess start(ServiceProcess.Builder service) {

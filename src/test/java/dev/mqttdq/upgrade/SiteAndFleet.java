@@ -23,7 +23,9 @@ final class SiteAndFleet {
     private SiteAndFleet() {}
 
     static ServiceProcess.Builder service(String name, Path data, TestBroker local, TestBroker cloud) {
-        return ServiceProcess.builder(name, data).config("""
+        return ServiceProcess.builder(name, data)
+                .property("mqtt-dq.node-name", "headquarters")
+                .config("""
                 defaults = v2
                 local.server = "%s"
                 remotes.cloud.server = "%s"

@@ -8,6 +8,7 @@ import dev.mqttdq.testkit.MessageLog;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.TcpProxy;
@@ -49,7 +50,7 @@ final class StoredState implements AutoCloseable {
         this.local = local;
         this.remote = remote;
         hasDeadLetters = !release.equals("9966f4f");
-        sharesJournal = name.contains("format-5") || release.equals("691928e9");
+        sharesJournal = name.contains("format-5") || Releases.ALL.indexOf(release) >= Releases.ALL.indexOf("691928e9");
         link = TcpProxy.to(remote);
         publisher = Publisher.to(local).payloadBytes(PAYLOAD_BYTES);
         service = ServiceProcess.builder(name, dataDir).property("mqtt-dq.node-name", "gateway");
