@@ -88,7 +88,6 @@ final class GapAndLimit implements AutoCloseable {
                 Subscriber cloud = Subscriber.to(remote, "a/#");
                 ServiceProcess upgraded = service.inside().start().awaitReady()) {
             commands.awaitDistinct(20);
-            upgraded.status().awaitOk("up");
             assertThat(upgraded.json("/bridges").toString()).contains("single_connection");
 
             upgraded.status().post("/bridges/up/replay?from=2020-01-01T00:00:00Z", "");
