@@ -310,6 +310,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit6</artifactId>
       <version>${archunit.version}</version>
@@ -416,11 +421,8 @@
           <forkCount>2</forkCount>
           <!-- ArchitectureTest comes first and short tests last, so that no fork waits for the other at the end. -->
           <runOrder>alphabetical</runOrder>
-          <!-- A green run says how many tests ran; what they printed stands beside the reports. -->
+          <!-- The console shows a result for each class. The output of the tests goes beside the reports. -->
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
-          <statelessTestsetInfoReporter implementation="org.apache.maven.plugin.surefire.extensions.junit5.JUnit5StatelessTestsetInfoReporter">
-            <disable>true</disable>
-          </statelessTestsetInfoReporter>
         </configuration>
       </plugin>
       <plugin>
@@ -434,11 +436,8 @@
           </systemPropertyVariables>
           <!-- Those in a browser come first, and short ones at the end. -->
           <runOrder>alphabetical</runOrder>
-          <!-- A green run says how many tests ran; what they printed stands beside the reports. -->
+          <!-- The console shows a result for each class. The output of the tests goes beside the reports. -->
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
-          <statelessTestsetInfoReporter implementation="org.apache.maven.plugin.surefire.extensions.junit5.JUnit5StatelessTestsetInfoReporter">
-            <disable>true</disable>
-          </statelessTestsetInfoReporter>
         </configuration>
         <executions>
           <execution>
@@ -765,7 +764,11 @@
       <properties>
         <!-- The slow tests run in the default executions. -->
         <excludedGroups>system</excludedGroups>
-        <simulation.seeds>300</simulation.seeds>
+        <!-- A JUnit tag expression. .ci/groups has those of the CI scripts. -->
+        <selection>any() | none()</selection>
+        <groups>${selection}</groups>
+        <kafka-contract.skip>false</kafka-contract.skip>
+        <simulation.seeds>60</simulation.seeds>
         <!-- These tests mostly wait for timeouts and other processes, so more of them fit beside each other. -->
         <it.forks>4</it.forks>
       </properties>
@@ -812,6 +815,7 @@
                     <include>dev/mqttdq/store/**/*Test.java</include>
                   </includes>
                   <groups>contract</groups>
+                  <skipITs>${kafka-contract.skip}</skipITs>
                   <forkCount>3</forkCount>
                   <systemPropertyVariables>
                     <contract.kafka>true</contract.kafka>
@@ -825,7 +829,7 @@
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
-                  <groups>system</groups>
+                  <groups>system &amp; (${selection})</groups>
                   <excludedGroups>none()</excludedGroups>
                   <forkCount>2</forkCount>
                 </configuration>

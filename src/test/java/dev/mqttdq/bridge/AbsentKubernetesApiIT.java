@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A pod that starts while the Kubernetes API is away does not know all of its configuration. */
 @Tag("slow")
+@Tag("kubernetes")
 class AbsentKubernetesApiIT {
 
     private static final String FILE = """

@@ -3,6 +3,7 @@ package dev.mqttdq.bridge;
 import com.github.dockerjava.api.model.PortBinding;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.TestBroker;
+import org.junit.jupiter.api.Tag;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.junit.jupiter.Testcontainers;
@@ -10,6 +11,8 @@ import org.testcontainers.utility.DockerImageName;
 
 /** The same with a current Mosquitto in containers; skipped where there is no Docker. */
 @Testcontainers(disabledWithoutDocker = true)
+@Tag("slow")
+@Tag("containers")
 class ContainerForwardingIT extends ForwardingSuite {
 
     @Override

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Each broker with its default limits, as source and as remote; {@code docs/install/broker-compatibility.md} has the results. */
 @Tag("system")
 @RequiresPrograms("mosquitto")
+@Tag("brokers")
 class BrokerMatrixIT {
 
     private static final int BURST = 10_000;

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The service with a remote behind real nginx and HAProxy. */
 @Tag("system")
 @RequiresPrograms("mosquitto")
+@Tag("brokers")
 class ReverseProxiesIT {
 
     /** On a loaded machine, a late ping or a late close restarts the count. */

@@ -28,6 +28,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 
+@Tag("kubernetes")
 class KubernetesConfigurationIT {
 
     private final KubernetesMockServer server = new KubernetesMockServer(

@@ -27,6 +27,7 @@ import tools.jackson.databind.JsonNode;
  */
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("slow")
+@Tag("kubernetes")
 class ConfigMapIT {
 
     private static final Duration SOON = Duration.ofMinutes(1);

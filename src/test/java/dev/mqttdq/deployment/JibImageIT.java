@@ -19,6 +19,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** What the profile {@code image} puts into an image, over nothing: that takes neither an engine nor a registry. */
 @Tag("slow")
+@Tag("containers")
 class JibImageIT {
 
     @TempDir

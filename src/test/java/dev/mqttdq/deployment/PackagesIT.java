@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** From each package, outside the checkout, to a verified message. */
 @Tag("system")
 @RequiresPrograms({"mosquitto", "tar"})
+@Tag("containers")
 class PackagesIT {
 
     private static final String AS_SERVICE = "setpriv --reuid mqtt-dq --regid mqtt-dq --init-groups ";

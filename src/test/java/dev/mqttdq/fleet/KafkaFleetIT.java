@@ -22,6 +22,7 @@ import tools.jackson.databind.JsonNode;
 /** With the Kafka engine, the sites outlive every instance, and the traffic views work at an instance that is not the owner. */
 @Tag("system")
 @RequiresPrograms("mosquitto")
+@Tag("kafka")
 class KafkaFleetIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The service on the oldest supported Kafka, with that client's default timeouts. */
 @Tag("system")
+@Tag("kafka")
 class Kafka39IT {
     @Test
     void aBacklogSurvivesTheDeathOfItsOwner(@TempDir Path directory) {

@@ -44,6 +44,7 @@ import tools.jackson.databind.JsonNode;
 /** Three Kafka nodes and three instances under steady traffic. After every fault, nothing is lost and first arrivals are in order. */
 @Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("kafka")
 class KafkaFailoverIT {
     private static final String BASE = Site.bridge("north", "north/#", "")
             + Site.bridge("south", "south/#", "proto_ver = v5, max_inflight = auto") + Site.bridge("west", "west/#", "")

@@ -25,6 +25,7 @@ import tools.jackson.databind.JsonNode;
 /** Two instances on one Kafka node. Requests and consumers go to the instance that is not the owner. */
 @Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("kafka")
 class KafkaFeaturesIT {
     private static final String BASE = Site.bridge("a", "a/#", "") + Site.bridge("b", "b/#", "")
             + "queues.auto_create.regular {}\nqueues.auto_create.lastvalue = false\nqueues.enable = true\n";
@@ -81,6 +82,7 @@ class KafkaFeaturesIT {
     }
 
     @Test
+    @Tag("ci")
     void bridgeOperationsWorkAtAnyInstanceAndCountersSurviveAHandover() {
         fill("a", "a/1", 60);
         Instance owner = site.ownerOfBridge("a");

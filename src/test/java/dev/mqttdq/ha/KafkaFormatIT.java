@@ -28,6 +28,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * or with the commit in {@code -Drecord.release}. Release 423ecbbd wrote format 1, and 691928e9 format 3.
  */
 @Tag("system")
+@Tag("kafka")
+@Tag("ci")
 class KafkaFormatIT {
     @ParameterizedTest
     @ValueSource(ints = 1)

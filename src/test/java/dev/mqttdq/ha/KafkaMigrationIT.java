@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Migrates the directory of each release with the manual's command. */
 @Tag("system")
+@Tag("kafka")
 class KafkaMigrationIT {
     private static final String CONFIG = Site.bridge("a", "a/#", "pool_size = 1");
 

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** TLS with client certificates, SASL, login plugins, and the ACLs that the manual lists. */
 @Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("kafka")
 class KafkaSecurityIT {
     private static final String LOGIN = "org.apache.kafka.common.security.plain.PlainLoginModule required ";
     private static final String SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required";

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
     "wget"
 })
 @ExtendWith(Sandbox.class)
+@Tag("kubernetes")
 class KubernetesIT {
 
     private static final Path CHART = Path.of("helm/mqtt-dq");
@@ -40,6 +41,7 @@ class KubernetesIT {
     private static final String OFFLINE = "bridges.north.remote = offline\n";
 
     @Test
+    @Tag("ci")
     void oneReplicaSurvivesEditsOutagesAndKubectlScale(Kubelet kubelet) {
         Site site = new Site(kubelet, "single");
         try (Traffic traffic = new Traffic()) {

@@ -18,6 +18,7 @@ import org.springframework.util.FileSystemUtils;
 /** Runs in a copy of the sources, so that the demo's build does not replace the classes under test. */
 @Tag("system")
 @RequiresPrograms("sh")
+@Tag("kafka")
 class KafkaDemoIT {
     @TempDir
     Path checkout;

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * consumer. The system property {@code crash.kills} says how often (2).
  */
 @Tag("slow")
+@Tag("ci")
 class QueueKillsIT {
 
     private static final int KILLS = Integer.getInteger("crash.kills", 2);

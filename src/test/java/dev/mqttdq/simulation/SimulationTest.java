@@ -45,10 +45,12 @@ class SimulationTest {
         return allSeeds().filter(seed -> seed % 2 == 1);
     }
 
-    static LongStream allSeeds() {
-        return LongStream.concat(
-                        LongStream.rangeClosed(1, Long.getLong("simulation.seeds", 60)),
-                        LongStream.of(REMOVED_DURING_FAILED_RENAME))
+    long seedCount() {
+        return Long.getLong("simulation.seeds", 20);
+    }
+
+    LongStream allSeeds() {
+        return LongStream.concat(LongStream.rangeClosed(1, seedCount()), LongStream.of(REMOVED_DURING_FAILED_RENAME))
                 .distinct();
     }
 

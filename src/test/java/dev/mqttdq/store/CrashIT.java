@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * process was told. The system property {@code store.crash.rounds} says how often.
  */
 @Tag("slow")
+@Tag("ci")
 class CrashIT {
 
     private static final int ROUNDS = Integer.getInteger("store.crash.rounds", 6);

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * property {@code store.crash.rounds} says how often.
  */
 @Tag("slow")
+@Tag("ci")
 class QueueCrashIT {
 
     private static final int ROUNDS = Integer.getInteger("store.crash.rounds", 6);

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.util.FileSystemUtils;
 
 /** Opens the data that each release wrote, under another path, as a restored backup would be. */
+@Tag("ci")
 class FixtureIT {
 
     static List<String> fixtures() throws IOException {

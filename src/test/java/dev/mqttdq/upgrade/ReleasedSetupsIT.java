@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Setups that release 9966f4f ran. */
 @Tag("slow")
+@Tag("ci")
 class ReleasedSetupsIT {
 
     @ParameterizedTest

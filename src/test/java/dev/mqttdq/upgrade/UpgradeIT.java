@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Replaces the running jar of each release with the packaged one. */
 @Tag("system")
 @RequiresPrograms({"mosquitto", "mosquitto_sub", "git"})
+@Tag("ci")
 class UpgradeIT {
 
     @TempDir

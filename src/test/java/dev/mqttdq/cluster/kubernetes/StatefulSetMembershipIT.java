@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("kubernetes")
 class StatefulSetMembershipIT {
 
     private static final String PATH = "/apis/apps/v1/namespaces/test/statefulsets/mqtt-dq";

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Cuts the power of a real file system under load. A bridge with {@code queue.sync = os} must lose messages, or the cut proves nothing. */
 @Tag("system")
 @RequiresPrograms({"mosquitto", "python3"})
+@Tag("ci")
 class PowerCutIT {
 
     private static final Map<String, String> BRIDGES =

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Test;
 
 /** The engine on a real Kafka node. */
 @Tag("system")
+@Tag("kafka")
 class KafkaEngineIT {
     private final KafkaCluster kafka = cluster();
     private final String deployment = "engine-" + UUID.randomUUID();

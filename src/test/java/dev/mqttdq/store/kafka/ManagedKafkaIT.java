@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The engine on a node that others operate: with topic policies, quotas, automatic topic creation and a bill for traffic. */
 @Tag("system")
+@Tag("kafka")
 class ManagedKafkaIT {
     private final KafkaCluster kafka = KafkaCluster.shared();
     private final List<KafkaEngine> engines = new ArrayList<>();
