@@ -67,7 +67,7 @@ class ArchitectureTest {
             List.of("ingress", "egress"),
             List.of("lifecycle", "replay"),
             List.of("bridge", "queues"),
-            List.of("cluster"),
+            List.of("cluster", "listener"),
             List.of("verify", "traffic", "fleet"),
             List.of("api", "cli"));
 
@@ -88,7 +88,7 @@ class ArchitectureTest {
             Map.entry("egress.send", List.of("RemotePublisher")),
             Map.entry("egress.batch", List.of()),
             Map.entry("bridge.retained", List.of()),
-            Map.entry("queues.dispatch", List.of()),
+            Map.entry("queues.dispatch", List.of("QueueSubscriptions", "QueueTopic")),
             Map.entry("cluster.owners", List.of("BridgeOwners")),
             Map.entry("cluster.kubernetes", List.of("Membership")),
             Map.entry("cli.support", List.of()));
@@ -179,7 +179,7 @@ class ArchitectureTest {
                         + ".(file|store.disk)\\..*")),
         ONLY_CONNECTIONS_KNOW_NETTY(root -> noClasses()
                 .that()
-                .resideOutsideOfPackages(root + ".mqtt..", root + ".queues.listener..")
+                .resideOutsideOfPackages(root + ".mqtt..", root + ".listener..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("io.netty..")),
@@ -256,9 +256,10 @@ class ArchitectureTest {
                         root + ".lifecycle..",
                         root + ".queues..",
                         root + ".store..",
+                        root + ".listener.publish",
                         root + ".mqtt..")
                 .and()
-                .resideOutsideOfPackages(root + ".queues.listener", root + ".store.kafka..", root + ".mqtt.transport")
+                .resideOutsideOfPackages(root + ".store.kafka..", root + ".mqtt.transport")
                 .and()
                 .haveNameNotMatching(
                         ".*[.](NioPlatform|StoreThreads|BridgeConfiguration|QueueConfiguration|ScaleDown|StoredMessages|StatusMessages|Relay|SharedSubscriptionProbe)([$].*)?");

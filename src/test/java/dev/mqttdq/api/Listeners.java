@@ -2,11 +2,11 @@ package dev.mqttdq.api;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.listener.Limits;
+import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueTopic;
-import dev.mqttdq.queues.listener.Limits;
-import dev.mqttdq.queues.listener.QueueListener;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;

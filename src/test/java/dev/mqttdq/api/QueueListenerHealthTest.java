@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.api.actuator.ActuatorConfiguration;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
-import dev.mqttdq.queues.listener.QueueListener;
+import dev.mqttdq.listener.QueueListener;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.ServerSocket;
 import java.time.Duration;

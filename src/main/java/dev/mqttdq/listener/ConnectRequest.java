@@ -1,0 +1,135 @@
+package dev.mqttdq.listener;
+
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.PublishProperties;
+import io.netty.handler.codec.mqtt.MqttConnectMessage;
+import io.netty.handler.codec.mqtt.MqttConnectPayload;
+import io.netty.handler.codec.mqtt.MqttConnectVariableHeader;
+import io.netty.handler.codec.mqtt.MqttProperties;
+import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
+import io.netty.handler.codec.mqtt.MqttVersion;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The content of a client's CONNECT (MQTT 5.0 section 3.1). Do not retain it, because it holds the password. */
+final class ConnectRequest {
+
+    private final MqttConnectVariableHeader header;
+    private final MqttConnectPayload payload;
+
+    ConnectRequest(MqttConnectMessage connect) {
+        header = connect.variableHeader();
+        payload = connect.payload();
+    }
+
+    boolean mqtt5() {
+        return header.version() == MqttVersion.MQTT_5.protocolLevel();
+    }
+
+    /** Empty if the client asks for an assigned ID. */
+    String clientId() {
+        return payload.clientIdentifier();
+    }
+
+    /** Null for an anonymous client. A password without a user name counts as that of an unknown user, and always fails. */
+    @Nullable
+    String username() {
+        if (header.hasUserName()) {
+            return payload.userName();
+        }
+        return header.hasPassword() ? "" : null;
+    }
+
+    String password() {
+        return header.hasPassword() ? new String(payload.passwordInBytes(), StandardCharsets.UTF_8) : "";
+    }
+
+    /** In bytes. */
+    long maximumPacketSize() {
+        return Integer.toUnsignedLong(number(MqttProperties.MAXIMUM_PACKET_SIZE, -1));
+    }
+
+    /** Request Problem Information. */
+    boolean wantsReasons() {
+        return number(MqttProperties.REQUEST_PROBLEM_INFORMATION, 1) != 0;
+    }
+
+    private int number(int property, int otherwise) {
+        return header.properties().getProperty(property) instanceof IntegerProperty number ? number.value() : otherwise;
+    }
+
+    boolean wantsSession() {
+        return !header.isCleanSession();
+    }
+
+    /** The session expiry interval. Before MQTT 5 a client cannot set it, and a persistent session requests the maximum. */
+    Duration sessionExpiry(Duration most) {
+        long asked = mqtt5()
+                ? Integer.toUnsignedLong(number(MqttProperties.SESSION_EXPIRY_INTERVAL, 0))
+                : wantsSession() ? Long.MAX_VALUE : 0;
+        return Duration.ofSeconds(Math.min(asked, most.toSeconds()));
+    }
+
+    /** The will message, published if the connection closes without DISCONNECT; null if there is none. */
+    @Nullable
+    OutboundPublish will() {
+        return header.isWillFlag()
+                ? new OutboundPublish(
+                        payload.willTopic(),
+                        payload.willMessageInBytes(),
+                        Qos.of(header.willQos()),
+                        header.isWillRetain(),
+                        PublishProperties.decode(payload.willProperties()))
+                : null;
+    }
+
+    /** The Will Delay Interval, during which the client may reconnect. */
+    Duration willDelay() {
+        return payload.willProperties().getProperty(MqttProperties.WILL_DELAY_INTERVAL) instanceof IntegerProperty delay
+                ? Duration.ofSeconds(Integer.toUnsignedLong(delay.value()))
+                : Duration.ZERO;
+    }
+
+    /** Validates the request before authentication. Retained messages may be unavailable altogether. */
+    Optional<Refusal> problem(Limits limits, boolean retains) {
+        if (maximumPacketSize() == 0 || number(MqttProperties.RECEIVE_MAXIMUM, 1) == 0) {
+            return Optional.of(Refusal.PROTOCOL_ERROR);
+        }
+        // Enhanced authentication (section 4.12) is not supported.
+        if (header.properties().getProperty(MqttProperties.AUTHENTICATION_METHOD) != null) {
+            return Optional.of(Refusal.UNKNOWN_METHOD);
+        }
+        // [MQTT-3.2.2-13], because the CONNACK declares retain as unavailable
+        if (!retains && mqtt5() && header.isWillFlag() && header.isWillRetain()) {
+            return Optional.of(Refusal.RETAINED_WILL);
+        }
+        // [MQTT-3.1.3-8] of MQTT 3.1.1: a persistent session requires a client ID
+        boolean anonymousSession = clientId().isEmpty() && !header.isCleanSession() && !mqtt5();
+        if (anonymousSession
+                || clientId().length() > limits.clientIdLength()
+                || clientId().chars().anyMatch(Character::isISOControl)) {
+            return Optional.of(Refusal.INVALID_CLIENT_ID);
+        }
+        return Optional.empty();
+    }
+
+    /** The client's Receive Maximum, or the default of MQTT 5 if it sent none (3.1.2.11.3). */
+    int window() {
+        return mqtt5() ? number(MqttProperties.RECEIVE_MAXIMUM, DeliveryWindow.LARGEST) : DeliveryWindow.LARGEST;
+    }
+
+    /** The requested keep-alive in seconds; 0 disables it. */
+    int keepAlive() {
+        return header.keepAliveTimeSeconds();
+    }
+
+    /** The keep-alive that the server enforces, in seconds; 0 disables it. */
+    int keepAlive(Limits limits) {
+        int longest = (int) limits.keepAlive().toSeconds();
+        // Before MQTT 5, a server cannot override the keep-alive.
+        return mqtt5() && (keepAlive() == 0 || keepAlive() > longest) ? longest : keepAlive();
+    }
+}

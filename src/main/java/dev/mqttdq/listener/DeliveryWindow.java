@@ -1,0 +1,146 @@
+package dev.mqttdq.listener;
+
+import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Flow control for one client across all its subscriptions: limits unacknowledged messages to its Receive Maximum, unsent bytes to what its
+ * socket accepts, and packets to its Maximum Packet Size. Blocked subscriptions are notified when capacity is free again, the longest
+ * waiting first.
+ *
+ * <p>Queues send on their own loops. Acknowledgements arrive on the connection's event loop, and subscriptions are called only there. The
+ * messages of one queue arrive in order.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
+final class DeliveryWindow {
+
+    /** The number of available packet identifiers (MQTT 5.0 section 2.2.1). */
+    static final int LARGEST = 65_535;
+
+    private final Channel channel;
+    private final ClientName client;
+    private final long maximumPacketSize;
+    private final UnsentBytes unsent;
+    private final ListenerReports reports;
+    private final Runnable wakeSoon;
+    private final int window;
+
+    /** The acknowledgement callbacks of in-flight messages, by packet identifier; guarded by this. */
+    private final Map<Integer, Consumer<Boolean>> inflight = new HashMap<>();
+
+    /** The last packet identifier; guarded by this. */
+    private int last;
+
+    /** Guarded by this. */
+    private final Map<QueueSubscription, Runnable> waiting = new LinkedHashMap<>();
+
+    /** The number of messages not yet written to the socket; guarded by this. */
+    private int unwritten;
+
+    DeliveryWindow(Channel channel, ClientName client, ConnectRequest request, ListenerContext context) {
+        this.channel = channel;
+        this.client = client;
+        maximumPacketSize = request.maximumPacketSize();
+        unsent = context.unsent();
+        reports = context.reports();
+        wakeSoon = () -> channel.eventLoop().execute(this::wake);
+        window = request.window();
+    }
+
+    ClientName client() {
+        return client;
+    }
+
+    /** The client's capacity, allowing for the Subscription Identifier that may be added to a message. */
+    Capacity capacity() {
+        return new Capacity(window, Math.max(1, maximumPacketSize - QueueSubscription.IDENTIFIER_BYTES));
+    }
+
+    /** Sends a message, or returns why it cannot. Runs on the loop of the subscription's queue. */
+    Answer send(QueueSubscription subscription, Delivery delivery, Runnable roomAgain) {
+        Options options = subscription.options();
+        OutboundPublish publish = QueueSubscription.publish(delivery, subscription.topic(), options);
+        if (QueueSubscription.size(publish, options) > maximumPacketSize) {
+            reports.tooLarge(client, delivery.message().topic());
+            return Answer.TOO_LARGE;
+        }
+        int bytes = delivery.message().weight();
+        int packetId;
+        synchronized (this) {
+            if (inflight.size() >= window || !channel.isWritable() || !unsent.take(bytes, unwritten == 0, wakeSoon)) {
+                // Several instances may have messages for this subscription.
+                waiting.merge(subscription, roomAgain, (one, other) -> () -> {
+                    one.run();
+                    other.run();
+                });
+                return Answer.NO_ROOM;
+            }
+            unwritten++;
+            do {
+                last = last % LARGEST + 1;
+            } while (inflight.containsKey(last));
+            packetId = last;
+            inflight.put(packetId, delivery.answer());
+        }
+        ChannelFuture written = channel.writeAndFlush(QueueSubscription.packet(publish, packetId, options));
+        written.addListener(done -> {
+            unsent.release(bytes);
+            written();
+            if (!done.isSuccess() && channel.isActive()) {
+                // The message must not stay in flight forever: closing the connection requeues it.
+                reports.failed(client, done.cause());
+                channel.close();
+            }
+        });
+        return Answer.SENT;
+    }
+
+    /** Records a completed write. With none pending, a small message is always allowed, so blocked subscriptions are woken. */
+    private void written() {
+        boolean wanted;
+        synchronized (this) {
+            unwritten--;
+            wanted = unwritten == 0 && !waiting.isEmpty();
+        }
+        if (wanted && channel.isActive()) {
+            wake();
+        }
+    }
+
+    /** Handles a PUBACK; an unknown packet identifier is ignored. */
+    void acknowledged(int packetId, boolean consumed) {
+        Consumer<Boolean> answer;
+        synchronized (this) {
+            answer = inflight.remove(packetId);
+        }
+        if (answer != null) {
+            answer.accept(consumed);
+            wake();
+        }
+    }
+
+    /** Notifies blocked subscriptions that capacity may be free. */
+    void wake() {
+        List<Runnable> woken;
+        synchronized (this) {
+            woken = List.copyOf(waiting.values());
+            waiting.clear();
+        }
+        woken.forEach(Runnable::run);
+    }
+
+    /** Removes an ended subscription from the wait list. */
+    synchronized void forget(QueueSubscription subscription) {
+        waiting.remove(subscription);
+    }
+}

@@ -1,0 +1,61 @@
+package dev.mqttdq.listener;
+
+import dev.mqttdq.login.PasswordAuthenticator;
+import java.time.Duration;
+
+/**
+ * The resource limits for each client and for all clients together.
+ *
+ * @param connections maximum open connections; further ones are closed immediately
+ * @param strangers maximum unauthenticated connections among them; beyond it, the oldest are closed
+ * @param anonymous maximum anonymous connections; with the unauthenticated ones, they leave a share for known users
+ * @param connectDeadline timeout from the TCP connection to the end of authentication, including TLS
+ * @param keepAlive maximum keep-alive of an MQTT 5 client, even if it requests none
+ * @param packetBytes maximum size of a received packet, in bytes
+ * @param clientIdLength maximum length of a client ID, in characters
+ * @param subscriptions maximum subscriptions per client
+ * @param window messages that a client has published and that are not stored yet; reading pauses at this number
+ * @param unreadAnswers maximum responses that a client has not read; beyond it, its connection is closed
+ * @param unsentBytes maximum bytes buffered for one client's socket; sending pauses above it
+ * @param allUnsentBytes the same for all clients together, except for one message of {@link UnsentBytes#SMALL} bytes each
+ * @param stalled write timeout: how long a client may read none of its buffered bytes
+ * @param refusalDelay delay before a failed authentication is reported
+ * @param farewell timeout from the last packet until the socket is closed, whether or not the client has read it
+ */
+public record Limits(
+        int connections,
+        int strangers,
+        int anonymous,
+        Duration connectDeadline,
+        Duration keepAlive,
+        int packetBytes,
+        int clientIdLength,
+        int subscriptions,
+        int window,
+        int unreadAnswers,
+        int unsentBytes,
+        long allUnsentBytes,
+        Duration stalled,
+        Duration refusalDelay,
+        Duration farewell) {
+
+    private static final int KIB = 1024;
+
+    /** At most about 400 MB in total, and only under attack: 10,000 incomplete packets plus the unsent bytes. */
+    public static final Limits DEFAULT = new Limits(
+            10_000,
+            1000,
+            8000,
+            Duration.ofSeconds(10),
+            Duration.ofMinutes(10),
+            16 * KIB,
+            256,
+            100,
+            100,
+            1000,
+            256 * KIB,
+            64L * KIB * KIB,
+            Duration.ofSeconds(30),
+            PasswordAuthenticator.DELAY,
+            Duration.ofSeconds(2));
+}

@@ -1,0 +1,107 @@
+package dev.mqttdq.listener;
+
+import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.message.Printable;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.handler.codec.DecoderException;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts the listener's events as {@code mqtt_dq_listener_*} and logs client errors, at most one line per kind in five seconds, whatever a
+ * client does. Thread-safe.
+ */
+final class ListenerReports {
+
+    private static final Logger log = LoggerFactory.getLogger(ListenerReports.class);
+
+    private final LongSupplier nanoTime;
+    private final Counter refusedConnections;
+    private final Counter refusedLogins;
+    private final Counter refusedSubscriptions;
+    private final Counter violations;
+
+    /** The warnings, by message format. */
+    private final Map<String, RepeatedWarning> warnings = new ConcurrentHashMap<>();
+
+    ListenerReports(MeterRegistry meters, LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+        refusedConnections = counter(meters, "refused_connections", "Connections closed at the connection limit");
+        refusedLogins = counter(meters, "refused_logins", "Rejected CONNECT packets");
+        refusedSubscriptions = counter(meters, "refused_subscriptions", "Rejected subscriptions");
+        violations = counter(meters, "violations", "Connections closed for protocol violations");
+    }
+
+    private static Counter counter(MeterRegistry meters, String name, String description) {
+        return Counter.builder("mqtt_dq_listener_" + name)
+                .description(description)
+                .register(meters);
+    }
+
+    /**
+     * @param line a format with one {@code %s} for each argument; the arguments may be untrusted input
+     */
+    private void warn(String line, Object... others) {
+        repeated(line).warn(suppressed -> {
+            Object[] printable =
+                    Stream.of(others).map(String::valueOf).map(Printable::of).toArray();
+            log.warn("Queue listener: {}{}", line.formatted(printable), RepeatedWarning.suppressed(suppressed));
+        });
+    }
+
+    private RepeatedWarning repeated(String line) {
+        return warnings.computeIfAbsent(line, first -> new RepeatedWarning(nanoTime));
+    }
+
+    void refusedConnection(SocketAddress from) {
+        refusedConnections.increment();
+        warn("connection limit reached; closed %s", from);
+    }
+
+    /**
+     * @param username null if it is absent or unknown
+     */
+    void refusedLogin(@Nullable String username, SocketAddress from, Refusal refusal) {
+        refusedLogins.increment();
+        warn("login%s from %s refused: %s", username == null ? "" : " of " + username, from, refusal);
+    }
+
+    void refusedSubscription(ClientName client, String topic, String reason) {
+        refusedSubscriptions.increment();
+        warn("%s cannot subscribe to %s: %s", client, topic, reason);
+    }
+
+    /** @param client a name or an address */
+    void violation(Object client, String what) {
+        violations.increment();
+        warn("closed the connection of %s: %s", client, what);
+    }
+
+    void tooLarge(ClientName client, String topic) {
+        warn(
+                "the Maximum Packet Size of %s is too small for a message from %s; keeping it for other consumers",
+                client, topic);
+    }
+
+    /** Reports the failed connection of the client with this name or address, and distinguishes client errors from internal ones. */
+    void failed(Object client, Throwable failure) {
+        if (failure instanceof DecoderException) {
+            // Input that is not TLS, or a failed handshake.
+            Throwable cause = failure.getCause() == null ? failure : failure.getCause();
+            violation(client, String.valueOf(cause.getMessage()));
+        } else if (!(failure instanceof IOException)) {
+            repeated("bug")
+                    .warn(suppressed -> log.error(
+                            "Queue listener: unexpected connection failure; please report this bug", failure));
+        }
+        // Anything else is a connection reset, which is not worth logging.
+    }
+}

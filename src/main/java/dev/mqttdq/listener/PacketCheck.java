@@ -1,0 +1,338 @@
+package dev.mqttdq.listener;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.mqtt.MqttMessageFactory;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Rejects the malformed packets that Netty's codec accepts: invalid flags and options, properties that are misplaced, duplicated or out of
+ * range, and invalid UTF-8 strings. The codec gets one complete packet at a time, and rejects oversized packets itself.
+ *
+ * <p>One deliberate exception: a PUBACK may have any reason code.
+ */
+final class PacketCheck extends ByteToMessageDecoder {
+
+    private static final int MQTT_5 = 5;
+    private static final int USER_PROPERTY = 0x26;
+    private static final int TOPIC_ALIAS = 0x23;
+
+    private static final Set<Integer> FLAGS = Set.of(0x01, 0x17, 0x19);
+    private static final Set<Integer> NEVER_0 = Set.of(0x0B, 0x21, 0x27);
+
+    /** The properties allowed in each packet type and in a will. User properties are allowed in all of them. */
+    @SuppressWarnings("ImmutableEnumChecker") // unmodifiable sets
+    private enum Place {
+        CONNECT(0x11, 0x15, 0x16, 0x17, 0x19, 0x21, 0x22, 0x27),
+        WILL(0x01, 0x02, 0x03, 0x08, 0x09, 0x18),
+        PUBLISH(0x01, 0x02, 0x03, 0x08, 0x09, TOPIC_ALIAS),
+        SUBSCRIBE(0x0B),
+        UNSUBSCRIBE,
+        ANSWER(0x1F),
+        DISCONNECT(0x11, 0x1F);
+
+        private final Set<Integer> properties;
+
+        Place(Integer... properties) {
+            this.properties = Set.of(properties);
+        }
+    }
+
+    /** Signals a malformed packet. */
+    static final class Refused extends Exception {
+
+        private static final long serialVersionUID = 1L;
+
+        private final Disconnect reason;
+        private final boolean mqtt5;
+
+        Refused(Disconnect reason, boolean mqtt5, String what) {
+            super(what, null, false, false);
+            this.reason = reason;
+            this.mqtt5 = mqtt5;
+        }
+
+        Disconnect reason() {
+            return reason;
+        }
+
+        boolean mqtt5() {
+            return mqtt5;
+        }
+    }
+
+    private final int mostBytes;
+    private int level;
+    private boolean begun;
+    private boolean leftToCodec;
+    private boolean over;
+
+    /**
+     * @param mostBytes the maximum Remaining Length of a packet
+     */
+    PacketCheck(int mostBytes) {
+        this.mostBytes = mostBytes;
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+        if (over) {
+            in.skipBytes(in.readableBytes());
+            return;
+        }
+        int begin = in.readerIndex();
+        if (leftToCodec || !begun && in.getUnsignedByte(begin) >> 4 != MqttMessageType.CONNECT.value()) {
+            // Not an MQTT client: pass the bytes on without waiting for a complete packet.
+            leftToCodec = true;
+            out.add(in.readRetainedSlice(in.readableBytes()));
+            return;
+        }
+        int body = begin + 1;
+        int length = 0;
+        int next = -1;
+        for (int shift = 0; next < 0 && shift < 28; shift += 7) {
+            if (body >= in.writerIndex()) {
+                return;
+            }
+            next = in.getByte(body++);
+            length |= (next & 0x7f) << shift;
+        }
+        if (next < 0 || length > mostBytes) {
+            leftToCodec = true;
+            out.add(in.readRetainedSlice(in.readableBytes()));
+        } else if (in.writerIndex() - body >= length) {
+            try {
+                check(in.getUnsignedByte(begin), in.slice(body, length));
+                begun = true;
+                out.add(in.readRetainedSlice(body - begin + length));
+            } catch (Refused refused) {
+                refuse(refused, in, out);
+            } catch (IndexOutOfBoundsException e) {
+                refuse(malformed("field length exceeds the packet"), in, out);
+            }
+        }
+    }
+
+    private void refuse(Refused refused, ByteBuf in, List<Object> out) {
+        over = true;
+        in.skipBytes(in.readableBytes());
+        out.add(MqttMessageFactory.newInvalidMessage(refused));
+    }
+
+    private Refused malformed(String what) {
+        return new Refused(Disconnect.MALFORMED_PACKET, level == MQTT_5, what);
+    }
+
+    private Refused violation(String what) {
+        return new Refused(Disconnect.PROTOCOL_ERROR, level == MQTT_5, what);
+    }
+
+    private void require(boolean right, String otherwise) throws Refused {
+        if (!right) {
+            throw malformed(otherwise);
+        }
+    }
+
+    private void check(int first, ByteBuf in) throws Refused {
+        int type = first >> 4;
+        int flags = first & 0xf;
+        if (type == 0 || type > MqttMessageType.AUTH.value()) {
+            throw malformed("invalid packet type");
+        }
+        MqttMessageType kind = MqttMessageType.valueOf(type);
+        if (kind == MqttMessageType.CONNECT) {
+            connect(flags, in);
+            return;
+        }
+        if (level == 0) {
+            return;
+        }
+        boolean marked = kind == MqttMessageType.SUBSCRIBE
+                || kind == MqttMessageType.UNSUBSCRIBE
+                || kind == MqttMessageType.PUBREL;
+        require(kind == MqttMessageType.PUBLISH || flags == (marked ? 2 : 0), "reserved flags (2.1.3)");
+        switch (kind) {
+            case PUBLISH -> publish(flags, in);
+            case SUBSCRIBE -> subscribe(in);
+            case UNSUBSCRIBE -> {
+                identified(in, Place.UNSUBSCRIBE);
+                while (in.isReadable()) {
+                    filter(in);
+                }
+            }
+            case PUBACK, PUBREC, PUBREL, PUBCOMP -> {
+                packetId(in);
+                reason(in, Place.ANSWER);
+            }
+            case PINGREQ -> require(!in.isReadable(), "PINGREQ with a payload");
+            case DISCONNECT -> reason(in, Place.DISCONNECT);
+            default -> {
+                // Not a packet that a client may send here; the next handler rejects it.
+            }
+        }
+    }
+
+    private void connect(int fixed, ByteBuf in) throws Refused {
+        ByteBuf name = bytes(in);
+        int version = in.readUnsignedByte();
+        boolean known = name.toString(StandardCharsets.UTF_8).equals("MQTT") && (version == 4 || version == MQTT_5);
+        if (!known) {
+            // The codec rejects unknown versions, and MQTT 3.1 has fewer rules.
+            return;
+        }
+        level = version;
+        require(fixed == 0, "reserved flags (2.1.3)");
+        int flags = in.readUnsignedByte();
+        boolean will = (flags & 0x04) != 0;
+        boolean username = (flags & 0x80) != 0;
+        boolean password = (flags & 0x40) != 0;
+        require((flags & 0x01) == 0, "reserved CONNECT flag set (3.1.2.3)");
+        require(will ? (flags & 0x18) != 0x18 : (flags & 0x38) == 0, "invalid will flags (3.1.2.6)");
+        require(username || !password || version == MQTT_5, "a password without a user name (3.1.2.9)");
+        in.skipBytes(2);
+        properties(in, Place.CONNECT);
+        text(in);
+        if (will) {
+            properties(in, Place.WILL);
+            topic(text(in));
+            bytes(in);
+        }
+        if (username) {
+            text(in);
+        }
+        if (password) {
+            bytes(in);
+        }
+        require(!in.isReadable(), "trailing bytes in CONNECT");
+    }
+
+    private void publish(int flags, ByteBuf in) throws Refused {
+        int qos = flags >> 1 & 3;
+        require(qos != 3, "QoS 3 (3.3.1.2)");
+        require(qos != 0 || (flags & 8) == 0, "DUP with QoS 0 (3.3.1.1)");
+        String topic = text(in);
+        if (qos != 0) {
+            packetId(in);
+        }
+        if (properties(in, Place.PUBLISH).contains(TOPIC_ALIAS)) {
+            throw new Refused(Disconnect.TOPIC_ALIAS_INVALID, true, "topic aliases are not supported (3.3.2.3.4)");
+        }
+        topic(topic);
+    }
+
+    private void topic(String topic) throws Refused {
+        require(!topic.isEmpty() && topic.indexOf('#') < 0 && topic.indexOf('+') < 0, "no topic name (3.3.2.1)");
+    }
+
+    private void subscribe(ByteBuf in) throws Refused {
+        identified(in, Place.SUBSCRIBE);
+        while (in.isReadable()) {
+            String filter = filter(in);
+            int options = in.readUnsignedByte();
+            require((options & (level == MQTT_5 ? 0xC0 : 0xFC)) == 0, "reserved options of SUBSCRIBE (3.8.3.1)");
+            require((options & 3) != 3, "QoS 3 (3.8.3.1)");
+            if ((options & 0x30) == 0x30 || (options & 4) != 0 && filter.startsWith("$share/")) {
+                throw violation("invalid subscription options (3.8.3.1)");
+            }
+        }
+    }
+
+    private String filter(ByteBuf in) throws Refused {
+        String filter = text(in);
+        if (filter.isEmpty()) {
+            throw new Refused(Disconnect.TOPIC_FILTER_INVALID, level == MQTT_5, "an empty filter (4.7.3)");
+        }
+        return filter;
+    }
+
+    private void identified(ByteBuf in, Place place) throws Refused {
+        packetId(in);
+        properties(in, place);
+    }
+
+    private void packetId(ByteBuf in) throws Refused {
+        require(in.readUnsignedShort() != 0, "packet identifier 0 (2.2.1)");
+    }
+
+    /** Checks the reason code and properties, if they are present. */
+    private void reason(ByteBuf in, Place place) throws Refused {
+        if (level == MQTT_5 && in.isReadable()) {
+            in.skipBytes(1);
+            if (in.isReadable()) {
+                properties(in, place);
+            }
+        }
+        require(!in.isReadable(), "trailing bytes in the packet");
+    }
+
+    /** Checks the properties, if the protocol version has any, and returns their identifiers. */
+    private Set<Integer> properties(ByteBuf in, Place place) throws Refused {
+        Set<Integer> found = new HashSet<>();
+        if (level != MQTT_5) {
+            return found;
+        }
+        ByteBuf properties = in.readSlice(number(in));
+        while (properties.isReadable()) {
+            int id = number(properties);
+            if (id != USER_PROPERTY && !place.properties.contains(id)) {
+                throw malformed("property " + id + " is not allowed in this packet (2.2.2.2)");
+            }
+            if (!found.add(id) && id != USER_PROPERTY) {
+                throw violation("property " + id + " is duplicated (2.2.2.2)");
+            }
+            long value = value(id, properties);
+            if (FLAGS.contains(id) && value > 1 || NEVER_0.contains(id) && value == 0) {
+                throw violation("property " + id + " has an invalid value");
+            }
+        }
+        if (found.contains(0x16) && !found.contains(0x15)) {
+            throw violation("authentication data without a method (3.1.2.11.10)");
+        }
+        return found;
+    }
+
+    /** The value of a property (2.2.2.2), or its length if it is not a number. */
+    private long value(int id, ByteBuf in) throws Refused {
+        return switch (id) {
+            case 0x01, 0x17, 0x19 -> in.readUnsignedByte();
+            case 0x21, 0x22, TOPIC_ALIAS -> in.readUnsignedShort();
+            case 0x02, 0x11, 0x18, 0x27 -> in.readUnsignedInt();
+            case 0x0B -> number(in);
+            case 0x09, 0x16 -> bytes(in).readableBytes();
+            case USER_PROPERTY -> text(in).length() + text(in).length();
+            default -> text(in).length();
+        };
+    }
+
+    /** A variable byte integer (1.5.5). */
+    private int number(ByteBuf in) throws Refused {
+        int number = 0;
+        for (int shift = 0; shift < 28; shift += 7) {
+            int next = in.readByte();
+            number |= (next & 0x7f) << shift;
+            if (next >= 0) {
+                return number;
+            }
+        }
+        throw malformed("variable byte integer longer than four bytes (1.5.5)");
+    }
+
+    private static ByteBuf bytes(ByteBuf in) {
+        return in.readSlice(in.readUnsignedShort());
+    }
+
+    private String text(ByteBuf in) throws Refused {
+        ByteBuf bytes = bytes(in);
+        boolean isText = ByteBufUtil.isText(bytes, StandardCharsets.UTF_8)
+                && bytes.indexOf(bytes.readerIndex(), bytes.writerIndex(), (byte) 0) < 0;
+        require(isText, "invalid UTF-8 string (1.5.4)");
+        return bytes.toString(StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,149 @@
+package dev.mqttdq.listener;
+
+import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.UserProperty;
+import dev.mqttdq.mqtt.connection.Packets;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
+import dev.mqttdq.queues.dispatch.QueueTopic;
+import io.netty.handler.codec.mqtt.MqttMessage;
+import io.netty.handler.codec.mqtt.MqttProperties;
+import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
+import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One subscription of a client. Messages are offered on the queue's loop; everything else happens on the event loop of the client's
+ * connection. Also builds the PUBLISH packets (MQTT 5.0 section 3.3).
+ */
+final class QueueSubscription implements Subscriber {
+
+    /** The number of deliveries to any consumer, including this one; present only on redeliveries. */
+    static final String DELIVERIES = "mqtt-dq-deliveries";
+
+    /** The message ID, which is the same in every redelivery. */
+    static final String ID = "mqtt-dq-id";
+
+    /** The original topic, if the message is delivered with another one. */
+    static final String TOPIC = "mqtt-dq-topic";
+
+    /** The size of the Subscription Identifier property, plus the possible growth of the length fields before it. */
+    static final int IDENTIFIER_BYTES = 5 + 2;
+
+    private final DeliveryWindow window;
+    private final QueueTopic topic;
+    private volatile Options options;
+    private volatile boolean ended;
+    private @Nullable Runnable end;
+
+    QueueSubscription(DeliveryWindow window, QueueTopic topic, Options options) {
+        this.window = window;
+        this.topic = topic;
+        this.options = options;
+    }
+
+    /**
+     * What the client may change by subscribing again.
+     *
+     * @param identifier the Subscription Identifier; 0: none
+     * @param retainAsPublished whether the retain flag is delivered as it was published
+     */
+    record Options(int identifier, boolean retainAsPublished) {}
+
+    Options options() {
+        return options;
+    }
+
+    /** Changes the options for subsequent messages. */
+    void change(Options changed) {
+        options = changed;
+    }
+
+    QueueTopic topic() {
+        return topic;
+    }
+
+    boolean isAttached() {
+        return end != null;
+    }
+
+    /** Does nothing if it is already attached. */
+    void attach(QueueSubscriptions subscriptions) {
+        if (end == null) {
+            end = subscriptions.subscribe(topic, this);
+        }
+    }
+
+    @Override
+    public String clientId() {
+        return window.client().clientId();
+    }
+
+    @Override
+    public @Nullable Capacity capacity() {
+        // A peer does the flow control for its own consumers.
+        return window.client().isInstance() ? null : window.capacity();
+    }
+
+    @Override
+    public Answer offer(Delivery delivery, Runnable roomAgain) {
+        return ended ? Answer.NO_ROOM : window.send(this, delivery, roomAgain);
+    }
+
+    void end() {
+        ended = true;
+        if (end != null) {
+            end.run();
+        }
+        window.forget(this);
+    }
+
+    /**
+     * Builds the message for the client. Without Retain As Published, the retain flag would mark a retained message, which a queue never
+     * delivers (3.3.1.3).
+     */
+    static OutboundPublish publish(Delivery delivery, QueueTopic subscribed, Options options) {
+        BridgeMessage message = delivery.message();
+        String topic = delivery.form() == TopicForm.QUEUE ? subscribed.matching(message.topic()) : message.topic();
+        List<UserProperty> properties = new ArrayList<>(message.properties().userProperties());
+        if (delivery.id() != null) {
+            properties.add(new UserProperty(ID, delivery.id()));
+        }
+        if (delivery.attempt() > 1) {
+            properties.add(new UserProperty(DELIVERIES, Integer.toString(delivery.attempt())));
+        }
+        if (!topic.equals(message.topic())) {
+            properties.add(new UserProperty(TOPIC, message.topic()));
+        }
+        return new OutboundPublish(
+                topic,
+                message.payload(),
+                Qos.AT_LEAST_ONCE,
+                message.retain() && options.retainAsPublished(),
+                message.properties().withUserProperties(properties));
+    }
+
+    /** An upper bound for its MQTT 5 packet size, within a few bytes. */
+    static long size(OutboundPublish publish, Options options) {
+        return publish.packetSize() + (options.identifier() == 0 ? 0 : IDENTIFIER_BYTES);
+    }
+
+    /** DUP stays 0: it marks a resend to the same client, and a packet is never resent on a connection (3.3.1.1). */
+    static MqttMessage packet(OutboundPublish publish, int packetId, Options options) {
+        MqttPublishMessage packet = Packets.publish(publish, packetId, true);
+        if (options.identifier() != 0) {
+            packet.variableHeader()
+                    .properties()
+                    .add(new IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER, options.identifier()));
+        }
+        return packet;
+    }
+}

@@ -1,0 +1,98 @@
+package dev.mqttdq.listener;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.value.Secret;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class AccessTest {
+
+    private static final ClientName WORKER = new ClientName("worker", "w-1");
+    private static final ClientName NOBODY = new ClientName(null, "w-1");
+
+    @Test
+    void deniesWithoutRules() {
+        assertThat(access(List.of()).allows(WORKER, "$queue/orders")).isFalse();
+    }
+
+    @Test
+    void deniesIfNoRuleMatches() {
+        Access rules = access(List.of(allow(null, "$queue/orders")));
+
+        assertThat(rules.allows(WORKER, "$queue/orders")).isTrue();
+        assertThat(rules.allows(WORKER, "$queue/other")).isFalse();
+    }
+
+    @Test
+    void theFirstMatchingRuleDecides() {
+        Access rules =
+                access(List.of(deny(null, "$queue/secret"), allow(null, "$queue/+"), deny(null, "$queue/orders")));
+
+        assertThat(rules.allows(WORKER, "$queue/secret")).isFalse();
+        assertThat(rules.allows(WORKER, "$queue/orders")).isTrue();
+    }
+
+    @Test
+    void appliesUserRulesOnlyToThatUser() {
+        Access rules = access(List.of(allow("worker", "$queue/#")));
+
+        assertThat(rules.allows(WORKER, "$queue/orders")).isTrue();
+        assertThat(rules.allows(new ClientName("other", "w-1"), "$queue/orders"))
+                .isFalse();
+        assertThat(rules.allows(NOBODY, "$queue/orders")).isFalse();
+    }
+
+    @Test
+    void appliesGeneralRulesToAnonymousClients() {
+        Access rules = access(List.of(allow(null, "$queue/#")));
+
+        assertThat(rules.allows(NOBODY, "$queue/orders")).isTrue();
+    }
+
+    @Test
+    void appliesClientIdRulesOnlyToThatClient() {
+        Access rules = access(List.of(new Rule(true, null, "w-1", false, List.of("$queue/#"))));
+
+        assertThat(rules.allows(WORKER, "$queue/orders")).isTrue();
+        assertThat(rules.allows(new ClientName("worker", "w-2"), "$queue/orders"))
+                .isFalse();
+    }
+
+    @Test
+    void aWildcardCannotBypassADenyRule() {
+        Access rules = access(List.of(deny(null, "secret/#"), allow(null, "#")));
+
+        assertThat(rules.allows(WORKER, "public/#")).isTrue();
+        assertThat(rules.allows(WORKER, "#")).isFalse();
+        assertThat(rules.allows(WORKER, "+/keys")).isFalse();
+    }
+
+    @Test
+    void plainWildcardsDoNotMatchQueues() {
+        Access rules = access(List.of(allow(null, "#", "+/orders")));
+
+        assertThat(rules.allows(WORKER, "$queue/orders")).isFalse();
+        assertThat(rules.allows(WORKER, "$q/orders")).isFalse();
+    }
+
+    private static Access access(List<Rule> rules) {
+        return new Access(
+                new Listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), rules),
+                new Secret("among us"));
+    }
+
+    private static Rule allow(@Nullable String username, String... topics) {
+        return new Rule(true, username, null, false, List.of(topics));
+    }
+
+    private static Rule deny(@Nullable String username, String... topics) {
+        return new Rule(false, username, null, false, List.of(topics));
+    }
+}

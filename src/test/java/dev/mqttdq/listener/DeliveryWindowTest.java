@@ -1,0 +1,123 @@
+package dev.mqttdq.listener;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.login.PasswordAuthenticator;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueTopic;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.mqtt.MqttMessageBuilders;
+import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import io.netty.handler.codec.mqtt.MqttVersion;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.security.crypto.factory.PasswordEncoderFactories;
+
+/** Packet identifiers (MQTT 5.0 section 2.2.1). */
+class DeliveryWindowTest {
+
+    private static final Access NOBODY = new Access(
+            new Listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), List.of()),
+            new Secret("among us"));
+
+    private final FakeQueues queues = new FakeQueues();
+    private final Network network = new Network();
+    private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    private final ListenerReports reports = new ListenerReports(meters, () -> 0);
+    private final ListenerContext context = new ListenerContext(
+            queues,
+            () -> NOBODY,
+            new PasswordAuthenticator(
+                    "login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), () -> 0, Duration.ZERO),
+            new ConcurrentHashMap<>(),
+            new Admission(Limits.DEFAULT, reports, meters),
+            new UnsentBytes(Long.MAX_VALUE),
+            reports,
+            new OfflineSubscriptions(1, () -> 0),
+            new LocalPublisher(
+                    network,
+                    () -> {
+                        throw new IllegalStateException("nothing is published");
+                    },
+                    () -> 0),
+            Limits.DEFAULT);
+    private final EmbeddedChannel channel = new EmbeddedChannel();
+    private final DeliveryWindow window = new DeliveryWindow(
+            channel,
+            new ClientName(null, "c"),
+            new ConnectRequest(MqttMessageBuilders.connect()
+                    .protocolVersion(MqttVersion.MQTT_5)
+                    .clientId("c")
+                    .build()),
+            context);
+    private final QueueSubscription subscription =
+            new QueueSubscription(window, QueueTopic.parse("$queue/orders").orElseThrow(), new Options(0, false));
+
+    @AfterEach
+    void close() {
+        channel.finishAndReleaseAll();
+        queues.close();
+        network.close();
+    }
+
+    private Answer send() {
+        return window.send(
+                subscription,
+                new Delivery(
+                        1,
+                        "id",
+                        TopicForm.ORIGINAL,
+                        FakeQueues.message("t", new byte[0], MessageProperties.NONE),
+                        1,
+                        consumed -> {}),
+                () -> {});
+    }
+
+    /** The packet identifier of the next message. */
+    private int sentId() {
+        assertThat(send()).isEqualTo(Answer.SENT);
+        MqttPublishMessage publish = channel.readOutbound();
+        publish.release();
+        return publish.variableHeader().packetId();
+    }
+
+    @Test
+    void wrapsAroundAndSkipsIdentifiersInUse() {
+        for (int id = 1; id <= DeliveryWindow.LARGEST; id++) {
+            assertThat(sentId()).isEqualTo(id);
+        }
+        assertThat(send()).isEqualTo(Answer.NO_ROOM);
+
+        window.acknowledged(7, true);
+        assertThat(sentId()).isEqualTo(7);
+
+        window.acknowledged(3, true);
+        window.acknowledged(DeliveryWindow.LARGEST, true);
+        assertThat(sentId()).isEqualTo(DeliveryWindow.LARGEST);
+        assertThat(sentId()).isEqualTo(3);
+        assertThat(send()).isEqualTo(Answer.NO_ROOM);
+    }
+
+    @Test
+    void ignoresAnAcknowledgementWithAnUnknownIdentifier() {
+        int id = sentId();
+        window.acknowledged(4711, true);
+        window.acknowledged(id, true);
+        window.acknowledged(id, true);
+
+        assertThat(sentId()).isEqualTo(2);
+    }
+}
