@@ -2,7 +2,6 @@ package dev.mqttdq.ingress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -15,6 +14,7 @@ import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.simulation.SimulatedRemote;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,12 +51,15 @@ class EchoesTest {
         events.start();
         Logger logger = (Logger) LoggerFactory.getLogger(SourceMonitor.class);
         logger.addAppender(events);
-        logger.setLevel(Level.WARN);
+
         try {
-            echoes.skips("here", "answer", tagged(ownRun, 0, MessageProperties.NONE));
+            // The simulation diverts the log of this thread.
+            CompletableFuture.runAsync(
+                            () -> echoes.skips("here", "answer", tagged(ownRun, 0, MessageProperties.NONE)),
+                            task -> new Thread(task).start())
+                    .join();
         } finally {
             logger.detachAppender(events);
-            logger.setLevel(null);
         }
 
         assertThat(events.list)
