@@ -12,6 +12,7 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.ReceiveBudget;
+import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.RenewedFiles;
 import java.time.Duration;
@@ -178,18 +179,28 @@ public final class IngressAdapter extends MessageProducerSupport {
         loop.execute(sessions::stop);
     }
 
-    /** Stops reading for good, and waits until all received messages are stored and acknowledged. Never call it on the loop. */
+    /** Stops reading, waits until all received messages are stored, and disconnects. Never call it on the loop. */
     void drain(Duration timeout) throws InterruptedException {
         context.budget().shut();
         window.setInterval(Duration.ZERO);
+        CompletableFuture<Void> acknowledged = new CompletableFuture<>();
         CompletableFuture<Void> idle = new CompletableFuture<>();
-        loop.execute(() -> completeWhenIdle(idle, EXTRA_IDLE_POLLS));
+        var unused = acknowledged
+                .thenCompose(any -> disconnect())
+                .thenRun(() -> loop.execute(() -> completeWhenIdle(idle, 0)));
+        loop.execute(() -> completeWhenIdle(acknowledged, EXTRA_IDLE_POLLS));
         try {
             loop.await(idle, timeout);
         } finally {
             // Ends the polling, because a queue keeps its loop for the next flow.
+            acknowledged.cancel(false);
             idle.cancel(false);
         }
+    }
+
+    private CompletableFuture<?> disconnect() {
+        SubscribingConnection connection = session().connection();
+        return connection == null ? CompletableFuture.completedFuture(null) : receiver.receiveUntilClosed(connection);
     }
 
     private void completeWhenIdle(CompletableFuture<Void> result, int pollsLeft) {

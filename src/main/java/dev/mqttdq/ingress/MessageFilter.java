@@ -6,6 +6,7 @@ import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.InboundPublish;
@@ -13,6 +14,7 @@ import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Decides which received messages are stored, and counts those that are dropped. A rejected message is acknowledged, because the broker
@@ -87,19 +89,8 @@ final class MessageFilter {
                 && echoes.skips(wanted.site(), topic, publish.properties())) {
             return false;
         }
-        if (!matches(topic)) {
-            if (!earlierFilters.matches(topic)) {
-                discard(
-                        DropReason.UNMATCHED,
-                        topic,
-                        "its topic matches no configured filter",
-                        "Write the filter as the broker delivers the topic; RabbitMQ turns . into /");
-                return false;
-            }
-            // While configurations differ, an earlier filter may be the one that another instance wants.
-            if (sessions.mayUnsubscribe()) {
-                return false;
-            }
+        if (!matches(topic) && !acceptsUnmatched(topic)) {
+            return false;
         }
         if (wanted.isLooping(publish.properties())) {
             enqueued.drop(DropReason.LOOP, topic, Selection.LOOP_CAUSE);
@@ -115,6 +106,34 @@ final class MessageFilter {
             monitor.sparkplugReordered(topic);
         }
         return true;
+    }
+
+    /** Whatever the subscription has asked for is accepted, under whichever topic the broker delivers it. */
+    private boolean acceptsUnmatched(String topic) {
+        Selection wanted = subscription.wanted();
+        if (earlierFilters.matches(topic)) {
+            // While configurations differ, an earlier filter may be the one that another instance wants. A queue at the
+            // broker deletes an acknowledged message for all its consumers.
+            return !sessions.mayUnsubscribe()
+                    || Stream.of(wanted.filter(), earlierFilters)
+                            .flatMap(filters -> filters.all().stream())
+                            .anyMatch(filter -> TopicFilter.isBrokerQueue(filter.value()));
+        }
+        if (wanted.filter().mayDeliverRewritten(topic)) {
+            return !wanted.excluded().matchesWithoutDots(topic);
+        }
+        discard(
+                DropReason.UNMATCHED,
+                topic,
+                "its topic matches no configured filter",
+                "Add a filter for the topic as the broker delivers it");
+        return false;
+    }
+
+    /** Counts a QoS 0 message that arrived after DISCONNECT and cannot be stored. */
+    void tooLate(String topic) {
+        enqueued.drop(
+                DropReason.OFFLINE, topic, "it arrived during the shutdown, behind messages that were not stored yet");
     }
 
     /** Warns at the first topic that needs order across topics. Call it before the start. */

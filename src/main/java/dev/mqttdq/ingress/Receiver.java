@@ -21,8 +21,11 @@ import dev.mqttdq.store.StorageException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -125,12 +128,27 @@ final class Receiver implements Intake {
         window.add(accepted, bytes, packets);
     }
 
+    /** Disconnects, and stores the QoS 0 messages that are still on their way. The broker redelivers the others. */
+    CompletableFuture<?> receiveUntilClosed(SubscribingConnection connection) {
+        Set<String> redelivered = new HashSet<>();
+        Qos2Deduplicator none = new Qos2Deduplicator();
+        return connection.receiveUntilClosed(publish -> {
+            if (publish.qos() != Qos.AT_MOST_ONCE) {
+                redelivered.add(publish.topic());
+            } else if (redelivered.contains(publish.topic()) || budget.isFull()) {
+                filter.tooLate(publish.topic());
+            } else {
+                receive(connection, List.of(publish), none);
+            }
+        });
+    }
+
     /** Counts the message, unless it belongs to this service's own monitoring. */
     private boolean isApplicationMessage(InboundPublish publish) {
         String topic = publish.topic();
-        if (topic.equals(BrokerDropWatch.TOPIC)) {
+        if (BrokerDropWatch.watches(topic)) {
             long received = arrivals.get();
-            loop.execute(() -> dropWatch.observe(publish.payload(), received));
+            loop.execute(() -> dropWatch.observe(topic, publish.payload(), received));
             if (!filter.matches(topic)) {
                 return false;
             }

@@ -29,6 +29,25 @@ public record TopicFilters(List<TopicFilter> all) {
         return false;
     }
 
+    /**
+     * Whether a broker may deliver this topic for one of the filters although it does not match. RabbitMQ turns dots
+     * into slashes, and the meaning of a prefix with {@code $} is up to the broker.
+     */
+    public boolean mayDeliverRewritten(String topic) {
+        return matchesWithoutDots(topic)
+                || all.stream()
+                        .map(TopicFilter::value)
+                        .anyMatch(filter -> filter.startsWith("$") && !filter.startsWith("$SYS"));
+    }
+
+    /** Whether a filter matches once its dots are slashes. */
+    public boolean matchesWithoutDots(String topic) {
+        return all.stream()
+                .map(TopicFilter::value)
+                .anyMatch(filter ->
+                        filter.contains(".") && TopicFilter.taken(filter.replace('.', '/'), topic) == topic.length());
+    }
+
     /** The filters that no other one covers. Subscribing to them receives every matching message. */
     public List<TopicFilter> widest() {
         return all.stream()

@@ -235,7 +235,8 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         counters.drop() - expired - replaced,
                         session.subscribed() && isOwned(),
                         problem(stored, session, silent)),
-                isPaused());
+                isPaused(),
+                session.notices());
     }
 
     /** The most serious problem. */

@@ -230,7 +230,8 @@ public final class FakeQueues implements MessageQueues, QueueContents, AutoClose
         return new QueueView(
                 definition,
                 stats.getOrDefault(definition.name(), NOTHING),
-                pausedByName.getOrDefault(definition.name(), false));
+                pausedByName.getOrDefault(definition.name(), false),
+                List.of());
     }
 
     @Override

@@ -232,10 +232,24 @@ class SourceFaultsIT {
                         exchange -> (filter(exchange.packet()).startsWith("$SYS") ? deny : Reaction.ANSWER)
                                 .react(exchange));
         try (LocalSide side = source().setting("watchDrops", true).start(queue)) {
-            broker.awaitReceived(SUBSCRIBE, byDisconnect ? 5 : 2);
+            side.awaitWarning("loss_unobservable");
+            assertThat(broker.received(CONNECT)).hasSize(byDisconnect ? 2 : 1);
             publish("t", "stored", 1);
             broker.awaitReceived(PUBACK, 1);
             assertThat(side.awaitSubscribed().state().problemOrWarning()).isNull();
+        }
+    }
+
+    @Test
+    void consumesFromAQueueOfTheBrokerWithoutTheShareGroup() {
+        try (LocalSide side =
+                source().filter("$queue/q/a/#").shareGroup("g").start(queue).awaitSubscribed()) {
+            publish("a/b", "job", 1);
+
+            broker.awaitReceived(PUBACK, 1);
+            assertThat(filter(broker.received(SUBSCRIBE).get(0))).isEqualTo("$queue/q/a/#");
+            assertThat(queue.texts()).containsExactly("job");
+            assertThat(side.counters().drop()).isZero();
         }
     }
 

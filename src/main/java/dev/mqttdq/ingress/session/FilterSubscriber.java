@@ -30,6 +30,9 @@ final class FilterSubscriber {
     private static final Logger log = LoggerFactory.getLogger(FilterSubscriber.class);
     private static final Duration SUBACK_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration SHARE_PROBE_INTERVAL = Duration.ofMinutes(5);
+    private static final Duration COPY_POLL = Duration.ofSeconds(1);
+    private static final int MAX_BACKLOG_POLLS = 30;
+    private static final int MAX_MARKED_REPLAYS = 2;
 
     /** Values of the Retain Handling option. */
     private static final int SEND_RETAINED = 0;
@@ -93,6 +96,10 @@ final class FilterSubscriber {
     /** Forgets the requests of a round that has ended. */
     void reset() {
         requests.clear();
+        RetainedReplay replay = context.retained().replay();
+        if (replay != null) {
+            replay.abandon();
+        }
     }
 
     /** Stores the grants so far, and records which SUBSCRIBE may have caused the disconnect. */
@@ -109,10 +116,20 @@ final class FilterSubscriber {
 
     /** Repeating a subscription replays retained messages without interrupting it. */
     void requestRetained(Round round, RetainedReplay.Request request) {
+        Profile profile = subscription.source().profile();
+        requestRetained(round, request, profile != null && profile.isEmqx() ? 0 : MAX_MARKED_REPLAYS);
+    }
+
+    /**
+     * EMQX cancels a replay whose copies are marked. If none arrives, the request is therefore repeated without the mark.
+     * That would duplicate a message that was retained in the meantime, so the mark then gets another attempt.
+     */
+    private void requestRetained(Round round, RetainedReplay.Request request, int markedAttempts) {
         List<TopicFilter> filters = requests.granted().stream()
                 .filter(context.retained().policy()::restores)
                 .toList();
-        RetainedReplay replay = new RetainedReplay(request, round.connection(), round.connack(), filters);
+        RetainedReplay replay =
+                new RetainedReplay(request, round.connection(), round.connack(), filters, markedAttempts > 0);
         context.retained().replayBegins(replay);
         // A replay needs up to two requests per filter.
         Duration sent = paced(
@@ -121,6 +138,29 @@ final class FilterSubscriber {
                 subscribeInterval().multipliedBy(2),
                 filter -> replay.subscribe(subscription, filter, identifier(round, filter)));
         round.schedule(sent, () -> awaitSubacks(round, () -> !replay.isUnansweredOn(round.connection())));
+        awaitCopy(
+                round,
+                replay,
+                MAX_BACKLOG_POLLS,
+                () -> requestRetained(round, request, replay.hasSeenLiveRetained() ? markedAttempts - 1 : 0));
+    }
+
+    /** Copies may be queued behind a backlog, which ends with silence. Steady traffic never falls silent. */
+    private void awaitCopy(Round round, RetainedReplay replay, int pollsLeft, Runnable missing) {
+        long before = intake.arrivals();
+        boolean answered = !replay.isUnansweredOn(round.connection());
+        boolean wasIdle = intake.isIdle();
+        round.schedule(COPY_POLL, () -> {
+            if (!replay.mayBeCancelledOn(round.connection())) {
+                return;
+            }
+            boolean silent = intake.arrivals() == before;
+            if (answered && (pollsLeft <= 0 || (silent && wasIdle))) {
+                missing.run();
+            } else {
+                awaitCopy(round, replay, silent ? pollsLeft : pollsLeft - 1, missing);
+            }
+        });
     }
 
     /** @param changed whether the session has gained a filter or a connection since the last report */

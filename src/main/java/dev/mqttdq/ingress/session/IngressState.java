@@ -36,6 +36,14 @@ public record IngressState(
                         .orElse(null);
     }
 
+    /** The warnings that do not degrade the status, each with its remedy. */
+    public List<String> notices() {
+        return warnings.stream()
+                .filter(warning -> !warning.degraded())
+                .map(warning -> warning.message() + ". " + warning.advice())
+                .toList();
+    }
+
     /** Why a session that is being drained has not ended yet. */
     public String whyNotLeft() {
         if (problem != null) {

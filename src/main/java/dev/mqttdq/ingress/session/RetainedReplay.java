@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>MQTT 3.1.1 flags exactly the copies. In MQTT 5, live messages keep their retain flag too, so a filter is subscribed with a
  * special identifier for the replay, and with its usual one right afterwards. Without subscription identifiers, and on any later
- * connection, copies count as live messages. Thread-safe.
+ * connection, copies count as live messages. So they do at a broker that cancels the replay on the second SUBSCRIBE.
+ * Thread-safe.
  */
 public final class RetainedReplay {
 
@@ -73,12 +74,20 @@ public final class RetainedReplay {
 
     private final AtomicInteger unanswered;
     private volatile boolean failed;
+    private volatile boolean awaitsCopy = true;
+    private volatile boolean liveRetainedSeen;
 
-    RetainedReplay(Request request, SubscribingConnection connection, Connack connack, List<TopicFilter> filters) {
+    /** @param mark whether to use the special identifier, if the broker supports it */
+    RetainedReplay(
+            Request request,
+            SubscribingConnection connection,
+            Connack connack,
+            List<TopicFilter> filters,
+            boolean mark) {
         this.request = request;
         this.connection = connection;
         v5 = connack.features().version() == ProtocolVersion.V5;
-        identifiers = v5 && connack.features().subscriptionIdentifiers()
+        identifiers = mark && v5 && connack.features().subscriptionIdentifiers()
                 ? filters.stream().map(SubscriptionIdentifiers::ofReplay).collect(Collectors.toUnmodifiableSet())
                 : Set.of();
         unanswered = new AtomicInteger(filters.size() * (identifiers.isEmpty() ? 1 : 2));
@@ -119,12 +128,34 @@ public final class RetainedReplay {
         return current == connection && unanswered.get() > 0;
     }
 
+    /** Whether the second SUBSCRIBE may have cancelled the replay. A broker without retained messages looks the same. */
+    boolean mayBeCancelledOn(@Nullable SubscribingConnection current) {
+        return current == connection && !identifiers.isEmpty() && !failed && awaitsCopy;
+    }
+
+    /** Its round has ended, so it is not repeated. */
+    void abandon() {
+        awaitsCopy = false;
+    }
+
+    /** Whether the broker has gained a retained message since this request. */
+    boolean hasSeenLiveRetained() {
+        return liveRetainedSeen;
+    }
+
+    /** Classifies a message. Call it for each one. */
     public boolean isCopy(SubscribingConnection from, InboundPublish publish) {
         if (from != connection || !publish.retain()) {
             return false;
         }
-        return !v5
+        boolean copy = !v5
                 || (!failed && !publish.subscriptions().isEmpty() && identifiers.containsAll(publish.subscriptions()));
+        if (copy) {
+            awaitsCopy = false;
+        } else {
+            liveRetainedSeen = true;
+        }
+        return copy;
     }
 
     public boolean includesOwn() {

@@ -244,7 +244,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             return;
         }
         if (connack.sessionPresent()) {
-            backlog.resumed();
+            backlog.resumed(loop.nanoTime());
         }
         takeovers.connected(loop.nanoTime());
         checks.connected(connack, context.store().exists(subscription));
@@ -271,6 +271,9 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         endRound();
         String problem = Objects.requireNonNullElse(conflict, String.valueOf(reason.getMessage()));
         publishState(false, false, phase.isDrained() ? null : problem);
+        if (context.dropWatch().disconnected()) {
+            connectNow();
+        }
     }
 
     private void beginRound(SubscribingConnection connection, Connack connack) {
@@ -317,7 +320,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     /** Whether the broker has yet to answer the last {@link #requestRetained}. */
     public boolean isAwaitingReplay() {
         RetainedReplay last = context.retained().replay();
-        return last != null && last.isUnansweredOn(connection());
+        return last != null && (last.isUnansweredOn(connection()) || last.mayBeCancelledOn(connection()));
     }
 
     /** @param ceiling the number of unacknowledged messages at which the broker appears to stop sending */
@@ -336,7 +339,12 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         }
         checks.clientIdConflict(takeovers.conflict(loop.nanoTime()));
         checks.blockedBy(round == null ? List.of() : round.connection().blockedBy());
-        int limit = backlog.sample(intake.arrivals());
+        if (round != null) {
+            context.dropWatch().check();
+        }
+        // With continuing traffic, an overflow has just changed the counter.
+        int limit = backlog.sample(
+                intake.arrivals(), loop.nanoTime(), !context.dropWatch().isObservable());
         if (limit > 0 && !context.dropWatch().hasCounter()) {
             checks.backlogReached(limit);
         }

@@ -45,10 +45,10 @@ final class StoredSessionMember implements SessionMember {
 
     @Override
     public Claim claim(String topic) {
-        if (wanted.matches(topic) || topic.equals(BrokerDropWatch.TOPIC)) {
+        if (wanted.matches(topic) || BrokerDropWatch.watches(topic)) {
             return leaving ? Claim.FORMER : Claim.CURRENT;
         }
-        return stored.matches(topic) ? Claim.FORMER : Claim.NONE;
+        return stored.matches(topic) || wanted.mayDeliverRewritten(topic) ? Claim.FORMER : Claim.NONE;
     }
 
     @Override

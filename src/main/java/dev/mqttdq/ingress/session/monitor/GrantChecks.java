@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /** Compares what the source broker grants with what was requested, and reports the differences. */
 public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor) {
 
+    /** With only its queue limit raised, EMQX loses the whole session instead of the excess. */
+    private static final String EMQX_CAVEAT = ". With EMQX, also set force_shutdown.enable = false";
+
     /** @param sessionExpected whether the broker had a session for this client ID */
     public void connected(Connack connack, boolean sessionExpected) {
         BrokerSettings source = subscription.source();
@@ -25,8 +28,9 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                     true,
                     "%s no longer has the session '%s', so messages published while it was disconnected are lost"
                             .formatted(source.called(), Printable.of(subscription.wireClientId())),
-                    "Enable persistence at the broker, and keep %s.session_expiry_s and the broker's own limit above the longest outage"
-                            .formatted(source.key()));
+                    "Enable persistence at the broker (mosquitto: persistence and autosave_interval; EMQX: durable_sessions)."
+                            + " EMQX also destroys a session with a long backlog, unless force_shutdown.enable = false. Keep "
+                            + source.key() + ".session_expiry_s and the broker's own limit above the longest outage");
         }
         Duration expiry = connack.features().sessionExpiry();
         if (expiry != null && expiry.compareTo(source.sessionExpiry()) < 0) {
@@ -122,7 +126,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                 true,
                 "%s had queued about %d messages for the disconnected session, a common default limit, and probably dropped the rest"
                         .formatted(subscription.source().called(), limit),
-                "Check the broker's log, and raise its queue limit per client");
+                "Check the broker's log, and raise its queue limit per client" + EMQX_CAVEAT);
     }
 
     /** Not degrading, because a broker with an unlimited queue looks the same and loses nothing. */
@@ -133,7 +137,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                     false,
                     "%s delivered a long burst with at most %d messages in flight, and may have dropped messages if its queue is limited"
                             .formatted(subscription.source().called(), ceiling),
-                    "Check the broker's log, and raise its queue or in-flight limit per client");
+                    "Check the broker's log, and raise its queue or in-flight limit per client" + EMQX_CAVEAT);
         }
     }
 }

@@ -1,49 +1,90 @@
 package dev.mqttdq.ingress.session.monitor;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 
 /**
- * Measures the burst that a resumed session delivers. Most brokers do not report that their queue for an offline client overflowed; the
- * only sign is a backlog as long as a common default limit. Belongs to the session's loop.
+ * Measures the burst that a resumed session delivers. Most brokers do not report that their queue for an offline client
+ * overflowed; the only sign is a backlog as long as a common default limit. The burst ends when the rate is steady, and
+ * its length is what has arrived beyond that rate. Belongs to the session's loop.
  */
 public final class ResumedBacklog {
 
     private static final List<Integer> COMMON_LIMITS = List.of(1_000, 2_048);
 
-    /** Allows for messages that were in flight, and for live traffic during the burst. */
+    /** Allows for messages that were in flight. */
     private static final int TOLERANCE = 150;
 
     private static final int QUIET_PER_SECOND = 25;
-    private static final int QUIET_SECONDS = 3;
 
+    /** Above this rate, the variation of live traffic hides the length of the burst. */
+    private static final int MAX_LIVE_PER_SECOND = 500;
+
+    /** The error of the estimate grows with time. */
+    private static final int MAX_LIVE_SECONDS = 15;
+
+    private static final int STEADY_SECONDS = 3;
+
+    private final Deque<Long> rates = new ArrayDeque<>();
     private long atDisconnect;
     private long previous;
-    private int quietSeconds = QUIET_SECONDS;
+    private long resumedAtNanos;
+    private boolean measuring;
 
     /** @param received the total number of messages so far, here and below */
     public void disconnected(long received) {
         atDisconnect = received;
         previous = received;
-        quietSeconds = QUIET_SECONDS;
+        measuring = false;
     }
 
-    public void resumed() {
-        quietSeconds = 0;
+    public void resumed(long nowNanos) {
+        resumedAtNanos = nowNanos;
+        rates.clear();
+        measuring = true;
     }
 
-    /** Call once a second. Returns the limit that a burst matches when it ends, otherwise 0. */
-    public int sample(long received) {
-        if (quietSeconds == QUIET_SECONDS) {
+    /**
+     * Call once a second. Returns the limit that a burst matches when it ends, otherwise 0.
+     *
+     * @param estimate whether to judge a burst that live traffic follows, which is less reliable
+     */
+    public int sample(long received, long nowNanos, boolean estimate) {
+        if (!measuring) {
             return 0;
         }
-        quietSeconds = received - previous <= QUIET_PER_SECOND ? quietSeconds + 1 : 0;
+        rates.add(received - previous);
         previous = received;
-        long backlog = received - atDisconnect;
-        return quietSeconds < QUIET_SECONDS
-                ? 0
-                : COMMON_LIMITS.stream()
-                        .filter(limit -> backlog >= limit && backlog <= limit + TOLERANCE)
-                        .findFirst()
-                        .orElse(0);
+        if (rates.size() < STEADY_SECONDS) {
+            return 0;
+        }
+        LongSummaryStatistics recent = rates.stream().mapToLong(Long::longValue).summaryStatistics();
+        rates.remove();
+        if (recent.getMax() <= QUIET_PER_SECOND) {
+            measuring = false;
+            return limitNear(received - atDisconnect, 0);
+        }
+        double seconds = (nowNanos - resumedAtNanos) / 1e9;
+        double rate = recent.getAverage();
+        double variation = Math.max(QUIET_PER_SECOND, rate / 4);
+        if (!estimate
+                || seconds > MAX_LIVE_SECONDS
+                || rate > MAX_LIVE_PER_SECOND
+                || recent.getMax() - recent.getMin() > variation) {
+            return 0;
+        }
+        // A backlog that arrives slowly is steady too, so only a match ends the measurement.
+        int limit = limitNear(received - atDisconnect - rate * seconds, 2 * variation);
+        measuring = limit == 0;
+        return limit;
+    }
+
+    private static int limitNear(double backlog, double error) {
+        return COMMON_LIMITS.stream()
+                .filter(limit -> backlog + error >= limit && backlog <= limit + TOLERANCE)
+                .findFirst()
+                .orElse(0);
     }
 }

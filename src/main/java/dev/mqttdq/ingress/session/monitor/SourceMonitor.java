@@ -34,7 +34,8 @@ public final class SourceMonitor {
         SESSION_EXPIRY_REDUCED(false),
         SPARKPLUG_REORDERED(false),
         BROKER_BACKLOG(true),
-        LEGACY_PROTOCOL(false);
+        LEGACY_PROTOCOL(false),
+        LOSS_UNOBSERVABLE(false);
 
         private final boolean event;
 
@@ -116,6 +117,11 @@ public final class SourceMonitor {
     /** Shows that a message was dropped; the caller logs it. */
     public void messageDiscarded(String message, String advice) {
         show(Kind.MESSAGE_DISCARDED, true, message, advice);
+    }
+
+    /** Not logged, because it is the normal state with most brokers. */
+    void lossUnobservable(String message, String advice) {
+        show(Kind.LOSS_UNOBSERVABLE, false, message, advice);
     }
 
     /** Does not degrade the status, because the bridge keeps its guarantees. */

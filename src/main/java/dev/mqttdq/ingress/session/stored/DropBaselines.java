@@ -3,6 +3,7 @@ package dev.mqttdq.ingress.session.stored;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.StoredProperties;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,6 +16,8 @@ public final class DropBaselines {
 
     private static final Logger log = LoggerFactory.getLogger(DropBaselines.class);
     private static final int VERSION = 1;
+    private static final int MAX_NODES = 64;
+    private static final String NODE_SEPARATOR = "/$SYS/";
 
     private final StoredProperties byClientId;
 
@@ -28,16 +31,30 @@ public final class DropBaselines {
                         reason));
     }
 
-    public long get(String clientId) {
-        String count = byClientId.get(clientId);
+    /** @param node of a broker that has a counter on each node; otherwise empty */
+    public long get(String clientId, String node) {
+        String count = byClientId.get(key(clientId, node));
         return count != null && COUNT.matcher(count).matches() ? Long.parseLong(count) : UNKNOWN;
     }
 
-    public void put(String clientId, long count) {
-        byClientId.put(clientId, Long.toString(count));
+    public void put(String clientId, String node, long count) {
+        if (get(clientId, node) == UNKNOWN) {
+            // Node names can change with each restart of a container.
+            nodeKeys(clientId).skip(MAX_NODES - 1).forEach(key -> byClientId.put(key, null));
+        }
+        byClientId.put(key(clientId, node), Long.toString(count));
+    }
+
+    private static String key(String clientId, String node) {
+        return node.isEmpty() ? clientId : clientId + NODE_SEPARATOR + node;
+    }
+
+    private Stream<String> nodeKeys(String clientId) {
+        return byClientId.names().stream().filter(key -> key.startsWith(clientId + NODE_SEPARATOR));
     }
 
     void remove(String clientId) {
         byClientId.put(clientId, null);
+        nodeKeys(clientId).forEach(key -> byClientId.put(key, null));
     }
 }

@@ -151,9 +151,11 @@ public record LocalSubscription(
         return wanted.filter().widest();
     }
 
-    /** A filter as it appears in SUBSCRIBE. */
+    /** A filter as it appears in SUBSCRIBE. A broker's queue is shared without a group. */
     public String onWire(TopicFilter one) {
-        return shareGroup == null ? one.value() : "$share/" + shareGroup + "/" + one.value();
+        return shareGroup == null || TopicFilter.isBrokerQueue(one.value())
+                ? one.value()
+                : "$share/" + shareGroup + "/" + one.value();
     }
 
     /** Reverses {@link #onWire}, for any share group. */

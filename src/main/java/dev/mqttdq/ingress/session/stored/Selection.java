@@ -26,6 +26,9 @@ public record Selection(
 
     public static final String LOOP_CAUSE = "it was already forwarded max_hops times, which indicates a bridge loop";
 
+    /** Ends the topic on which {@code verify} tests a source broker. Nothing forwards or stores it. */
+    public static final String PROBE_SUFFIX = "/mqtt-dq-first-hop";
+
     /** Accepts every matching message. */
     public static Selection of(TopicFilter filter) {
         return new Selection(new TopicFilters(List.of(filter)), TopicFilters.NONE, 0, null, false);
@@ -33,7 +36,7 @@ public record Selection(
 
     /** Whether the configuration excludes the topic. Receipts concern only the two ends of one batched link. */
     public boolean excludes(String topic) {
-        return excluded.matches(topic) || Receipt.isTopic(topic);
+        return excluded.matches(topic) || Receipt.isTopic(topic) || topic.endsWith(PROBE_SUFFIX);
     }
 
     /**
