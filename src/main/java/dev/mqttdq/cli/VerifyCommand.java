@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.Seconds;
@@ -8,6 +9,7 @@ import dev.mqttdq.cli.support.Terminal;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,8 +34,17 @@ final class VerifyCommand implements Callable<Integer> {
             description = "Source topic. Its other subscribers get the messages too.")
     String topic = "";
 
-    @Option(names = "--count", paramLabel = "N", description = "Number of messages (default: 5).")
-    int count = 5;
+    @Option(
+            names = "--count",
+            paramLabel = "N",
+            description = "Number of messages (default: 5, or 2500 with --first-hop).")
+    @Nullable
+    Integer count;
+
+    @Option(
+            names = "--first-hop",
+            description = "Instead, test how many messages below TOPIC the source broker keeps while mqtt-dq is down.")
+    boolean firstHop;
 
     @Option(
             names = "--timeout",
@@ -58,8 +69,12 @@ final class VerifyCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         String path = "/bridges/" + ServiceClient.encode(bridge) + "/verify?topic=" + ServiceClient.encode(topic)
-                + "&count=" + count + "&timeout_s=" + timeout + "&observe=" + !unobserved;
+                + (count == null ? "" : "&count=" + count) + (firstHop ? "&first_hop=true" : "") + "&timeout_s="
+                + timeout + "&observe=" + !unobserved;
         JsonNode result = address.client(terminal).post(ServiceClient.BRIDGE_API + path, "");
+        if (firstHop && !result.has("first_hop")) {
+            throw new CommandFailure(ExitCode.INVALID, "The service does not support --first-hop. Upgrade it");
+        }
         return switch (result.path("outcome").asString()) {
             case "verified" -> print(result, "Verified", ExitCode.OK);
             case "acknowledged_not_verified" -> print(result, "Acknowledged, not verified", ExitCode.REMAINS);
@@ -72,13 +87,26 @@ final class VerifyCommand implements Callable<Integer> {
             terminal.out().println(Json.pretty(result));
             return exitCode;
         }
-        terminal.out()
-                .println(outcome + ": " + topic + " -> "
-                        + result.path("remote_topic").asString());
-        terminal.table(
-                List.of("SENT", "DELIVERED", "MISSING", "DUPLICATES", "MEDIAN MS", "MAX MS"),
-                Stream.of(StatusCommand.cells(
-                        result, "sent", "delivered", "missing", "duplicates", "median_latency_ms", "max_latency_ms")));
+        if (firstHop) {
+            terminal.out().println(outcome + ": first hop of " + bridge);
+            terminal.table(
+                    List.of("QOS", "SENT", "KEPT"),
+                    result.path("first_hop").valueStream().map(row -> StatusCommand.cells(row, "qos", "sent", "kept")));
+        } else {
+            terminal.out()
+                    .println(outcome + ": " + topic + " -> "
+                            + result.path("remote_topic").asString());
+            terminal.table(
+                    List.of("SENT", "DELIVERED", "MISSING", "DUPLICATES", "MEDIAN MS", "MAX MS"),
+                    Stream.of(StatusCommand.cells(
+                            result,
+                            "sent",
+                            "delivered",
+                            "missing",
+                            "duplicates",
+                            "median_latency_ms",
+                            "max_latency_ms")));
+        }
         if (result.hasNonNull("reason")) {
             terminal.out().println(result.get("reason").asString());
         }

@@ -29,6 +29,9 @@ import org.springframework.messaging.support.GenericMessage;
 @SuppressWarnings("removal") // Spring Integration 7.2 deprecates its Paho adapters.
 final class ProbeConnection implements AutoCloseable {
 
+    static final String CONNECTION_LIMIT =
+            "the number of connections is limited, so the probe could displace the bridge";
+
     /** Paho's connector, sender, receiver, callback, ping and WebSocket tasks. */
     private static final int THREADS = 6;
 
@@ -51,8 +54,8 @@ final class ProbeConnection implements AutoCloseable {
         if (broker.access().proxy() != null) {
             throw new IOException("the probe does not support proxies");
         }
-        if (broker.connections() > 0 || broker.link().clientid() != null || broker.profile() == Profile.AZURE_IOT_HUB) {
-            throw new IOException("the number of connections is limited, so the probe could displace the bridge");
+        if (hasConnectionLimit(broker)) {
+            throw new IOException(CONNECTION_LIMIT);
         }
         try {
             return new ProbeConnection(target, ProtocolVersion.V5, flows, deadline.half());
@@ -66,6 +69,12 @@ final class ProbeConnection implements AutoCloseable {
                     flows,
                     deadline);
         }
+    }
+
+    static boolean hasConnectionLimit(BrokerSettings broker) {
+        return broker.connections() > 0
+                || broker.link().clientid() != null
+                || broker.profile() == Profile.AZURE_IOT_HUB;
     }
 
     private ProbeConnection(Target target, ProtocolVersion version, Flows flows, Deadline deadline) throws IOException {

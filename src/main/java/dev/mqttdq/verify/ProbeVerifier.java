@@ -9,10 +9,13 @@ import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.transport.TlsClients;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.apache.catalina.connector.Request;
 import org.springframework.stereotype.Component;
 
@@ -27,6 +30,7 @@ final class ProbeVerifier implements Verifier {
     private final ClusterViews cluster;
     private final Flows flows;
     private final TlsClients tls;
+    private final Network network;
     private final LongSupplier nanoTime;
     private final Set<String> running = ConcurrentHashMap.newKeySet();
 
@@ -36,12 +40,14 @@ final class ProbeVerifier implements Verifier {
             ClusterViews cluster,
             Flows flows,
             TlsClients tls,
+            Network network,
             LongSupplier nanoTime) {
         this.configurations = configurations;
         this.bridges = bridges;
         this.cluster = cluster;
         this.flows = flows;
         this.tls = tls;
+        this.network = network;
         this.nanoTime = nanoTime;
     }
 
@@ -52,7 +58,13 @@ final class ProbeVerifier implements Verifier {
         if (bridge == null || !bridge.enable()) {
             throw new UnknownBridgeException(request.bridge());
         }
-        Route route = Route.of(configuration, request.topic(), bridge.source().name()).stream()
+        List<Route> routes =
+                Route.of(configuration, request.topic(), bridge.source().name());
+        Deadline deadline = Deadline.after(request.timeout(), nanoTime);
+        if (request.firstHop()) {
+            return exclusively(bridge, () -> new FirstHopProbe(bridge.source(), request, network, deadline).run());
+        }
+        Route route = routes.stream()
                 .filter(one -> one.bridge().equals(bridge.name()) && one.excludedBy() == null && one.deliverable())
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(
@@ -65,6 +77,20 @@ final class ProbeVerifier implements Verifier {
                     "Bridge %s unpacks batches. Choose the topic of a message inside one, such as '%s/test'"
                             .formatted(bridge.name(), Printable.of(String.valueOf(route.batchTopic()))));
         }
+        return exclusively(
+                bridge,
+                () -> new Probe(
+                                bridge,
+                                route,
+                                request,
+                                new BridgeProgress(bridge.name(), bridges, cluster),
+                                flows,
+                                tls,
+                                deadline)
+                        .run());
+    }
+
+    private Verification exclusively(BridgeSettings bridge, Supplier<Verification> probe) {
         if (!running.add(bridge.name())) {
             throw new BusyException();
         }
@@ -72,16 +98,7 @@ final class ProbeVerifier implements Verifier {
             if (running.size() > MAX_PROBES) {
                 throw new BusyException();
             }
-            Deadline deadline = Deadline.after(request.timeout(), nanoTime);
-            return new Probe(
-                            bridge,
-                            route,
-                            request,
-                            new BridgeProgress(bridge.name(), bridges, cluster),
-                            flows,
-                            tls,
-                            deadline)
-                    .run();
+            return probe.get();
         } finally {
             running.remove(bridge.name());
         }

@@ -1,6 +1,8 @@
 package dev.mqttdq.verify;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.message.Labelled;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -12,6 +14,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param sent messages that the source broker acknowledged
  * @param missing sent messages that were not seen at the destination
  * @param medianLatencyMs from publishing to first arrival; null if nothing arrived
+ * @param firstHop null unless the probe tested the source broker, which then is its destination
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record Verification(
@@ -25,7 +28,39 @@ public record Verification(
         int missing,
         int duplicates,
         @Nullable Long medianLatencyMs,
-        @Nullable Long maxLatencyMs) {
+        @Nullable Long maxLatencyMs,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<Kept> firstHop) {
+
+    /** Of an end-to-end probe. */
+    public Verification(
+            String bridge,
+            String topic,
+            String remoteTopic,
+            Outcome outcome,
+            @Nullable String reason,
+            int sent,
+            int delivered,
+            int missing,
+            int duplicates,
+            @Nullable Long medianLatencyMs,
+            @Nullable Long maxLatencyMs) {
+        this(
+                bridge,
+                topic,
+                remoteTopic,
+                outcome,
+                reason,
+                sent,
+                delivered,
+                missing,
+                duplicates,
+                medianLatencyMs,
+                maxLatencyMs,
+                null);
+    }
+
+    /** How many messages of one QoS the source broker kept for a disconnected session. */
+    public record Kept(int qos, int sent, int kept) {}
 
     public enum Outcome implements Labelled {
         /** An independent subscriber at the destination received every message, or a receipt confirmed them. */

@@ -17,17 +17,25 @@ public interface Verifier {
     /**
      * @param topic the topic at the source
      * @param observe false to open no connection to the destination
+     * @param firstHop true to test what the source keeps for a disconnected session, on a topic below the given one
      */
-    record Request(String bridge, String topic, int count, Duration timeout, boolean observe) {
+    record Request(String bridge, String topic, int count, Duration timeout, boolean observe, boolean firstHop) {
 
         private static final int MAX_COUNT = 1_000;
+        private static final int MAX_FIRST_HOP_COUNT = 50_000;
 
         /** Leaves time to respond within the minute after which the HTTP server closes a connection. */
         private static final int MAX_SECONDS = 45;
 
+        /** For an end-to-end probe. */
+        public Request(String bridge, String topic, int count, Duration timeout, boolean observe) {
+            this(bridge, topic, count, timeout, observe, false);
+        }
+
         public Request {
-            if (count < 1 || count > MAX_COUNT) {
-                throw new IllegalArgumentException("The count must be between 1 and " + MAX_COUNT);
+            int maxCount = firstHop ? MAX_FIRST_HOP_COUNT : MAX_COUNT;
+            if (count < 1 || count > maxCount) {
+                throw new IllegalArgumentException("The count must be between 1 and " + maxCount);
             }
             if (timeout.toSeconds() < 1 || timeout.toSeconds() > MAX_SECONDS) {
                 throw new IllegalArgumentException("The timeout must be between 1 and " + MAX_SECONDS + " seconds");

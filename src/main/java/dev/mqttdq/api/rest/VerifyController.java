@@ -4,6 +4,8 @@ import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.verify.Verification;
 import dev.mqttdq.verify.Verifier;
 import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -18,6 +20,11 @@ import org.springframework.web.server.ResponseStatusException;
 @RequestMapping(PluginApi.BASE)
 class VerifyController {
 
+    private static final int DEFAULT_COUNT = 5;
+
+    /** More than the default queue of any common broker holds. */
+    private static final int DEFAULT_FIRST_HOP_COUNT = 2_500;
+
     private final Verifier verifier;
 
     VerifyController(Verifier verifier) {
@@ -28,12 +35,14 @@ class VerifyController {
     ResponseEntity<Verification> verify(
             @PathVariable String bridge,
             @RequestParam String topic,
-            @RequestParam(defaultValue = "5") int count,
+            @RequestParam(required = false) @Nullable Integer count,
             @RequestParam(name = "timeout_s", defaultValue = "15") int timeout,
-            @RequestParam(defaultValue = "true") boolean observe) {
+            @RequestParam(defaultValue = "true") boolean observe,
+            @RequestParam(name = "first_hop", defaultValue = "false") boolean firstHop) {
+        int messages = Objects.requireNonNullElse(count, firstHop ? DEFAULT_FIRST_HOP_COUNT : DEFAULT_COUNT);
         try {
-            return PluginApi.json(
-                    verifier.verify(new Verifier.Request(bridge, topic, count, Duration.ofSeconds(timeout), observe)));
+            return PluginApi.json(verifier.verify(
+                    new Verifier.Request(bridge, topic, messages, Duration.ofSeconds(timeout), observe, firstHop)));
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
         } catch (Verifier.BusyException e) {

@@ -1,0 +1,329 @@
+package dev.mqttdq.verify;
+
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.ingress.session.stored.Selection;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.ConnectionListener;
+import dev.mqttdq.mqtt.ConnectionSettings;
+import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.PublishExchange;
+import dev.mqttdq.mqtt.PublishingConnection;
+import dev.mqttdq.mqtt.ReceiveBudget;
+import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.InboundPublish;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.mqtt.packet.Suback;
+import dev.mqttdq.mqtt.transport.Causes;
+import dev.mqttdq.verify.Verification.Kept;
+import dev.mqttdq.verify.Verification.Outcome;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tests what a source broker keeps while this service is down: a session of its own disconnects, messages are published
+ * for it, and it returns to count them. It uses the bridges' client, so that the broker treats it like them. Used once.
+ */
+final class FirstHopProbe {
+
+    /** QoS 0 messages share the queue of the others, so a few show whether the broker keeps them at all. */
+    private static final int MAX_QOS0_COUNT = 100;
+
+    private static final int PAYLOAD_BYTES = 256;
+
+    /** At most 2,000 messages per second, because other sessions may receive them too. */
+    private static final int BURST = 100;
+
+    private static final long BURST_PAUSE_MILLIS = 50;
+
+    /** No packet marks the end of a backlog. */
+    private static final long SILENCE_SECONDS = 2;
+
+    /** Ends the session at an MQTT 5 broker even if the cleanup fails. */
+    private static final Duration SESSION_EXPIRY = Duration.ofMinutes(2);
+
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
+    private static final int SEND_NO_RETAINED = 2;
+
+    private final BrokerSettings source;
+    private final Verifier.Request request;
+    private final Network network;
+    private final String clientId;
+    private final String topic;
+    private final List<Kept> results = new ArrayList<>();
+    private final List<String> problems = new ArrayList<>();
+    private Deadline deadline;
+    private boolean hasSession;
+    private int published;
+
+    FirstHopProbe(BrokerSettings source, Verifier.Request request, Network network, Deadline deadline) {
+        this.source = source;
+        this.request = request;
+        this.network = network;
+        this.deadline = deadline;
+        String id = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
+        clientId = source.clientidPrefix() + "verify-" + id;
+        topic = request.topic() + "/" + id + Selection.PROBE_SUFFIX;
+    }
+
+    Verification run() {
+        try {
+            checkSettings();
+            subscribe();
+            measure(Qos.AT_MOST_ONCE, Math.min(request.count(), MAX_QOS0_COUNT));
+            measure(Qos.AT_LEAST_ONCE, request.count());
+        } catch (IOException e) {
+            problems.add("The probe failed at " + source.called() + ": " + e.getMessage());
+        } finally {
+            endSession();
+        }
+        int sent = results.stream().mapToInt(Kept::sent).sum();
+        int kept = results.stream().mapToInt(Kept::kept).sum();
+        return new Verification(
+                request.bridge(),
+                topic,
+                topic,
+                problems.isEmpty() ? Outcome.VERIFIED : Outcome.FAILED,
+                problems.isEmpty() ? null : String.join(". ", problems),
+                sent,
+                kept,
+                sent - kept,
+                0,
+                null,
+                null,
+                List.copyOf(results));
+    }
+
+    private void checkSettings() throws IOException {
+        if (source.address() == null) {
+            throw new IOException("the variable in " + source.server() + " is not set");
+        }
+        if (ProbeConnection.hasConnectionLimit(source) || network.allowsOneConnection(source)) {
+            throw new IOException(ProbeConnection.CONNECTION_LIMIT);
+        }
+        if (source.sessionExpiry().isZero()) {
+            throw new IOException("it keeps nothing for a clean session. Raise " + source.key() + ".session_expiry_s");
+        }
+    }
+
+    /** A live message comes first, so that a silent denial is not mistaken for a small queue. */
+    private void subscribe() throws IOException {
+        try (Subscriber subscriber = new Subscriber(SESSION_EXPIRY, 0, 1)) {
+            subscriber.connect();
+            CompletableFuture<Suback> suback = new CompletableFuture<>();
+            subscriber.connection.subscribe(topic, 0, source.subscribeQos(), SEND_NO_RETAINED, suback::complete);
+            requireAllowed(subscriber.await(suback).refusal());
+            publish(Qos.AT_LEAST_ONCE, 1);
+            if (subscriber.count() == 0) {
+                throw denied("a message did not reach a connected subscriber");
+            }
+            subscriber.goOffline();
+        }
+    }
+
+    private void measure(Qos qos, int count) throws IOException {
+        int first = published;
+        publish(qos, count);
+        try (Subscriber subscriber = new Subscriber(SESSION_EXPIRY, first, count)) {
+            if (!subscriber.connect().sessionPresent()) {
+                results.add(new Kept(qos.value(), count, 0));
+                throw new IOException(
+                        "it discarded the session. Allow persistent sessions; with EMQX, set force_shutdown.enable = false");
+            }
+            int kept = subscriber.count();
+            results.add(new Kept(qos.value(), count, kept));
+            if (kept < count) {
+                problems.add("The broker kept %d of %d QoS %d messages. %s"
+                        .formatted(kept, count, qos.value(), remedy(qos, kept)));
+            }
+            subscriber.goOffline();
+        }
+    }
+
+    private String remedy(Qos qos, int kept) {
+        return kept == 0 && qos.atMost(source.subscribeQos()) == Qos.AT_MOST_ONCE
+                ? "Set queue_qos0_messages true (mosquitto) or mqtt.mqueue_store_qos0 = true (EMQX), or use only QoS 1 and 2"
+                : "Raise max_queued_messages (mosquitto), or raise mqtt.max_mqueue_len and set force_shutdown.enable = false (EMQX)";
+    }
+
+    private void publish(Qos qos, int count) throws IOException {
+        Events<PublishingConnection> events = new Events<>();
+        PublishingConnection publisher = network.nextIoThread()
+                .tester(
+                        ConnectionSettings.ofPublisher(source, source.protoVer(), clientId + "p", source.keepalive())
+                                .negotiatingVersion(),
+                        events);
+        try {
+            publisher.connect();
+            events.await(events.connack);
+            for (int left = count; left > 0; left -= BURST) {
+
+                CompletableFuture<Boolean> pause = new CompletableFuture<Boolean>()
+                        .completeOnTimeout(true, BURST_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+                List<CompletableFuture<Optional<RemoteException>>> burst = Stream.generate(() -> send(publisher, qos))
+                        .limit(Math.min(left, BURST))
+                        .toList();
+                publisher.confirmQos0();
+                for (var result : burst) {
+                    requireAllowed(events.await(result).orElse(null));
+                }
+                events.await(pause);
+            }
+        } finally {
+            publisher.disconnect();
+        }
+    }
+
+    /** Completes with any refusal once the broker has read the message, also with QoS 0. */
+    private CompletableFuture<Optional<RemoteException>> send(PublishingConnection publisher, Qos qos) {
+        CompletableFuture<Optional<RemoteException>> result = new CompletableFuture<>();
+        byte[] payload = ByteBuffer.allocate(PAYLOAD_BYTES).putInt(published++).array();
+        publisher.publish(
+                new OutboundPublish(topic, payload, qos, false, MessageProperties.NONE),
+                new PublishExchange(() -> {}),
+                false,
+                refusal -> result.complete(Optional.ofNullable(refusal)));
+        return result;
+    }
+
+    private void requireAllowed(@Nullable RemoteException refusal) throws IOException {
+        if (refusal != null) {
+            throw denied(String.valueOf(refusal.getMessage()));
+        }
+    }
+
+    private IOException denied(String what) {
+        return new IOException(what + ". Allow the service's account to publish and subscribe below '"
+                + Printable.of(request.topic()) + "'");
+    }
+
+    private void endSession() {
+        if (!hasSession) {
+            return;
+        }
+        deadline = Deadline.after(CLEANUP_TIMEOUT, deadline.nanoTime());
+        try (Subscriber clean = new Subscriber(Duration.ZERO, 0, 0)) {
+            clean.connect();
+        } catch (IOException e) {
+            problems.add("The probe's session '" + clientId + "' remains until it expires: " + e.getMessage());
+        }
+    }
+
+    /** Lets the probe's thread wait for a connection. */
+    private class Events<C extends MqttConnection> implements ConnectionListener<C> {
+
+        final CompletableFuture<Connack> connack = new CompletableFuture<>();
+        private final CompletableFuture<Void> lost = new CompletableFuture<>();
+
+        @Override
+        public void connected(C connection, Connack accepted) {
+            connack.complete(accepted);
+        }
+
+        @Override
+        public void disconnected(RemoteException reason) {
+            lost.completeExceptionally(reason);
+        }
+
+        <T> T await(CompletableFuture<T> result) throws IOException {
+            try {
+                CompletableFuture.anyOf(result, lost).get(deadline.millisLeft(), TimeUnit.MILLISECONDS);
+                return result.join();
+            } catch (ExecutionException e) {
+                throw new IOException(Causes.deepest(e), e);
+            } catch (TimeoutException e) {
+                throw new IOException("it timed out. Raise the timeout, or lower the count", e);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IOException("it was interrupted", e);
+            }
+        }
+    }
+
+    /** One connection of the probe's session, which counts a range of message numbers. */
+    private final class Subscriber extends Events<SubscribingConnection> implements AutoCloseable {
+
+        private final SubscribingConnection connection;
+        private final int first;
+        private final int expected;
+        private final Set<Integer> numbers = ConcurrentHashMap.newKeySet();
+        private final CompletableFuture<Boolean> complete = new CompletableFuture<>();
+
+        Subscriber(Duration expiry, int first, int expected) {
+            this.first = first;
+            this.expected = expected;
+            connection = network.nextIoThread()
+                    .subscriber(
+                            ConnectionSettings.ofReceiver(source, clientId, expiry),
+                            null,
+                            ReceiveBudget.unlimited(),
+                            this,
+                            this::arrived);
+        }
+
+        Connack connect() throws IOException {
+            connection.connect();
+            Connack accepted = await(connack);
+            if (accepted.sessionPresent() && !hasSession) {
+                throw new IOException("it has one session per account, which belongs to the bridge");
+            }
+            hasSession = true;
+            return accepted;
+        }
+
+        private void arrived(SubscribingConnection from, List<InboundPublish> messages) {
+            for (InboundPublish message : messages) {
+                if (message.topic().equals(topic) && message.payload().length == PAYLOAD_BYTES) {
+                    int number = ByteBuffer.wrap(message.payload()).getInt();
+                    if (number >= first && number < first + expected) {
+                        numbers.add(number);
+                    }
+                    if (message.qos() != Qos.AT_MOST_ONCE) {
+                        from.acknowledge(message.packetId(), message.qos());
+                    }
+                }
+            }
+            if (numbers.size() == expected) {
+                complete.complete(true);
+            }
+        }
+
+        /** Waits until all messages have arrived, or the broker is silent. */
+        int count() throws IOException {
+            int before;
+            do {
+                before = numbers.size();
+                await(complete.copy().completeOnTimeout(false, SILENCE_SECONDS, TimeUnit.SECONDS));
+            } while (numbers.size() > before);
+            return before;
+        }
+
+        /** Returns when the broker has closed the connection, so that no later message is sent on it. */
+        void goOffline() throws IOException {
+            await(connection.receiveUntilClosed(late -> {}).thenApply(closed -> true));
+        }
+
+        @Override
+        public void close() {
+            connection.disconnect();
+        }
+    }
+}
