@@ -1,0 +1,182 @@
+package dev.mqttdq.verify;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.cli.CommandLine;
+import dev.mqttdq.cli.support.ExitCode;
+import dev.mqttdq.manual.ManualPage;
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Programs;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.RequiresPrograms;
+import dev.mqttdq.testkit.ScriptedPeer;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.StatusApi;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the manual's command against a default mosquitto, and against the manual's own file. */
+@Tag("slow")
+@RequiresPrograms("mosquitto")
+class FirstHopIT {
+
+    @TempDir
+    Path directory;
+
+    private final ScriptedPeer remote = ScriptedPeer.started();
+
+    @AfterEach
+    void close() {
+        remote.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"v5", "v4"})
+    void namesTheSettingsThatADefaultMosquittoLacks(String version) {
+        try (Mosquitto local = Mosquitto.builder()
+                .lines("max_queued_messages 1000")
+                .acl("topic readwrite mqtt-dq/#")
+                .build()) {
+            local.start();
+            try (ServiceProcess service =
+                    start(builder(local.port(), "local.proto_ver = " + version).inside())) {
+                assertThat(verify(service, "mqtt-dq/verify", ExitCode.INVALID))
+                        .contains(
+                                "kept 0 of 100 QoS 0",
+                                "queue_qos0_messages",
+                                "kept 1000 of 2500 QoS 1",
+                                "max_queued_messages");
+                assertThat(local.log().lines().filter(line -> line.contains(" as mqtt-dq-verify-")))
+                        .last()
+                        .asString()
+                        .as("a clean start ends the session")
+                        .contains("c1,")
+                        .doesNotContain("p (");
+                assertThat(verify(service, "denied", ExitCode.INVALID))
+                        .contains("subscribe below 'denied'")
+                        .doesNotContain("max_queued_messages");
+                assertThat(service.bridge("to-cloud").path("enqueue").asLong()).isZero();
+            }
+        }
+    }
+
+    @Test
+    void theManualsFileKeepsMessagesAcrossARestartOfTheServiceAndAKillOfTheBroker() throws Exception {
+        int port = Ports.free();
+        String manual = ManualPage.read(Path.of("docs/install/local-broker.md"))
+                .blocks("conf")
+                .get(0);
+        Path file = Files.writeString(
+                directory.resolve("mosquitto.conf"),
+                manual.replace("1883", Integer.toString(port)).replace("/var/lib/mosquitto", directory.toString())
+                        + "\nuser " + System.getProperty("user.name") + "\n");
+        ServiceProcess.Builder builder = builder(port, "");
+        Process broker = startBroker(file, port);
+        try {
+            int sent = 0;
+            try (ServiceProcess service = start(builder);
+                    Publisher device = Publisher.to("tcp://127.0.0.1:" + port)) {
+                assertThat(verify(service, "mqtt-dq/verify", ExitCode.OK)).containsPattern("1 +2500 +2500");
+                CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(service::terminate);
+                for (; !exit.isDone() || sent < 1_500; sent++) {
+                    device.publish("a", 0);
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+                }
+                device.publish("b", 1);
+                device.awaitAcknowledged();
+            }
+            try (ServiceProcess service = start(builder.inside())) {
+                assertThat(remote.awaitReceived(MqttMessageType.PUBLISH, sent + 1))
+                        .hasSize(sent + 1);
+                service.terminate();
+            }
+            try (Publisher device = Publisher.to("tcp://127.0.0.1:" + port)) {
+                device.publish("saved-message", 1);
+                device.awaitAcknowledged();
+            }
+            await().ignoreExceptions()
+                    .until(() -> Files.readString(directory.resolve("mosquitto.db"), StandardCharsets.ISO_8859_1)
+                            .contains("saved-message"));
+            broker.destroyForcibly().waitFor();
+            broker = startBroker(file, port);
+
+            try (ServiceProcess service = start(builder)) {
+                assertThat(remote.awaitReceived(MqttMessageType.PUBLISH, sent + 2))
+                        .hasSize(sent + 2);
+                assertThat(service.bridge("to-cloud").path("sessions_lost").asInt())
+                        .isZero();
+            }
+        } finally {
+            broker.destroyForcibly().waitFor();
+        }
+    }
+
+    private Process startBroker(Path file, int port) throws IOException {
+        Process broker = new ProcessBuilder(Programs.require("mosquitto").toString(), "-c", file.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("mosquitto.log").toFile())
+                .start();
+        await().until(() -> Ports.accepts(port));
+        return broker;
+    }
+
+    private ServiceProcess.Builder builder(int port, String setting) {
+        return ServiceProcess.builder("first-hop", directory.resolve("data"))
+                .config("""
+                defaults = v2
+                local.server = "127.0.0.1:%d"
+                remotes.cloud.server = "%s"
+                bridges.to-cloud { remote = cloud, filter_topic = "#", remote_topic = "${topic}" }
+                %s
+                """.formatted(port, remote.address(), setting));
+    }
+
+    private static ServiceProcess start(ServiceProcess.Builder builder) {
+        return builder.start().awaitReady();
+    }
+
+    private static String verify(ServiceProcess service, String topic, int exitCode) {
+        await().until(() -> service.bridge("to-cloud").path("status").asString().equals("ok"));
+        String command = ManualPage.read(Path.of("docs/operations/verification.md")).blocks("sh").stream()
+                .filter(block -> block.contains("--first-hop"))
+                .findFirst()
+                .orElseThrow()
+                .strip()
+                .replace("mqtt-dq/verify", topic)
+                .substring("mqtt-dq ".length());
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(output, true, UTF_8);
+        Map<String, String> environment = Map.of(
+                "MQTT_DQ_URL",
+                "http://127.0.0.1:" + service.port(),
+                "SPRING_SECURITY_USER_NAME",
+                StatusApi.USERNAME,
+                "SPRING_SECURITY_USER_PASSWORD",
+                StatusApi.PASSWORD);
+
+        int exit = new CommandLine(InputStream.nullInputStream(), out, out, environment::get)
+                .run((command + " --timeout 45").split(" "));
+
+        assertThat(exit).as(output.toString(UTF_8)).isEqualTo(exitCode);
+        return output.toString(UTF_8);
+    }
+}
