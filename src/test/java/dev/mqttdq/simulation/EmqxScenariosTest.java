@@ -1,0 +1,252 @@
+package dev.mqttdq.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.manual.ManualPage;
+import dev.mqttdq.simulation.ModelBroker.Publication;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The production bridges between two brokers that behave like EMQX, in virtual time. */
+@Tag("slow")
+class EmqxScenariosTest {
+
+    private static final String UP = """
+            defaults = v2
+            bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
+            """;
+
+    private ScriptedSite site;
+    private EmqxPolicy local;
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        site = new ScriptedSite(directory);
+        local = EmqxPolicy.addTo(site.local.model, site.scheduler);
+        EmqxPolicy.addTo(site.cloud.model, site.scheduler);
+    }
+
+    @AfterEach
+    void close() {
+        site.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, ''", "70, ''", "70, local.profile = emqx"})
+    void reportsTheDropsOfABurstBeforeAndAfterTheFirstCounter(int seconds, String setting) {
+        site.begin(UP + setting);
+        site.run(Duration.ofSeconds(seconds));
+
+        publish(20_000, 1, false);
+        site.run();
+
+        assertThat(site.bridge("up").statusReason()).contains("dropped " + (20_000 - delivered()) + " messages");
+        assertThat(site.bridge("up").advice()).contains("max_mqueue_len", "force_shutdown");
+        assertThat(site.bridge("up").counts().drop()).isZero();
+    }
+
+    @Test
+    void keepsTheCountersOfSeveralNodesApart() {
+        site.start(UP);
+
+        for (String count : List.of("500", "500", "507")) {
+            site.local.publish(EmqxPolicy.counterTopic("other"), count);
+            site.run();
+        }
+
+        assertThat(site.bridge("up").sourceReport().sourceDropped()).isEqualTo(7);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, broker_drops", "false, broker_queue_full"})
+    void reportsAnOverflowDuringDowntimeAlthoughTrafficContinues(boolean readable, String warning) {
+        local.denied = filter -> !readable && filter.startsWith("$SYS");
+        site.start(UP);
+        site.stop();
+        publish(3_000, 1, false);
+
+        site.begin(UP);
+        trickle(readable ? 3_000 : 500, Duration.ofMillis(20), false);
+
+        assertThat(warnings()).contains(warning);
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.PARTIAL);
+    }
+
+    @Test
+    void namesForceShutdownWhenTheSessionIsDestroyed() {
+        local.maxQueueLength = 1_000_000;
+        site.start(UP);
+        site.stop();
+        publish(50_000, 1, false);
+
+        site.start(UP);
+
+        assertThat(delivered()).isZero();
+        assertThat(site.bridge("up").advice()).contains("force_shutdown.enable = false");
+    }
+
+    @Test
+    void theSettingsOfTheManualKeepALongBacklog() {
+        Config manual = ConfigFactory.parseString(ManualPage.read(Path.of("docs/install/local-broker.md"))
+                .blocks("ini")
+                .get(0));
+        local.maxQueueLength = manual.getInt("mqtt.max_mqueue_len");
+        local.forceShutdown = manual.getBoolean("force_shutdown.enable");
+        site.start(UP);
+        site.stop();
+        publish(50_000, 1, false);
+
+        site.start(UP);
+        site.runUntil(() -> site.local.model.sessions.values().stream().allMatch(session -> session.queued.isEmpty()));
+        site.run();
+
+        assertThat(delivered()).isEqualTo(50_000);
+        assertThat(warnings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDeniedCounterIsReportedAndDelaysNoMessage(boolean disconnects) {
+        local.denied = filter -> filter.startsWith("$SYS");
+        local.disconnectsOnDenial = disconnects;
+        site.begin(UP);
+        site.runUntil(() -> site.local.subscribeRequests.contains("a/#"));
+
+        for (int sent = 1; sent <= 20; sent++) {
+            trickle(1, Duration.ofMillis(300), false);
+            assertThat(site.bridge("up").counts().enqueue()).isGreaterThanOrEqualTo(sent);
+        }
+
+        assertThat(warnings()).containsExactly("loss_unobservable");
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
+        assertThat(site.local.subscribeRequests).filteredOn(local.denied).doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', false", "'', true", "local.profile = emqx, false"})
+    void restoresRetainedMessages(String setting, boolean busy) {
+        site.local.retain(1, "a/state", "old");
+
+        site.begin(UP + "bridges.up.restore_retained = true\n" + setting);
+        trickle(busy ? 180 : 1, Duration.ofMillis(500), busy);
+        site.run(Duration.ofSeconds(10));
+
+        assertThat(site.cloud.values("a/state")).containsExactly("old");
+        site.duringOutage(site.cloud::restart);
+        assertThat(site.cloud.model.retained).containsKey("a/state");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "5000, false"})
+    void theProfilePacesTheRetainedMessagesOfAllBridges(int rate, boolean allRetained) {
+        site.start(UP + """
+                remotes.cloud { profile = emqx, profile_limits.max_retained_rate = %d }
+                bridges.b = ${bridges.up} { remote_topic = "b/${topic}" }
+                bridges.c = ${bridges.up} { remote_topic = "c/${topic}" }
+                """.formatted(rate));
+
+        publish(1_000, 1, true);
+        site.run();
+
+        assertThat(site.cloud.published("#")).hasSize(3_000);
+        assertThat(site.cloud.model.retained.size() == 3_000).isEqualTo(allRetained);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"remotes.cloud.profile = emqx, 20", "bridges.up.remote_session = persistent, 0"})
+    void onlyACleanSessionDeliversQos2AfterALinkCut(String setting, int expected) {
+        site.start(UP + "bridges.up { remote_qos = 2, max_inflight = 32 }\n" + setting);
+        site.uplink.setState(Link.State.SILENT);
+        publish(20, 2, false);
+        site.run(Duration.ofSeconds(1));
+
+        site.duringOutage(() -> {});
+
+        assertThat(delivered()).isEqualTo(expected);
+    }
+
+    @Test
+    void theProfileRefusesAPersistentSessionWithQos2() {
+        assertThatThrownBy(() -> site.begin(UP
+                        + "remotes.cloud.profile = emqx, bridges.up { remote_session = persistent, remote_qos = 2 }"))
+                .hasMessageContaining("acknowledges and discards QoS 2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"$queue/q/a/#, true", "$queue/q, true", "$queue/a/+, false"})
+    void forwardsFromAQueueOfTheBroker(String filter, boolean queuesEnabled) {
+        local.queuesEnabled = queuesEnabled;
+        site.start(UP + "bridges.up.filter_topic = \"" + filter + "\"");
+
+        publish(100, 1, false);
+        site.run();
+
+        assertThat(delivered()).isEqualTo(100);
+        assertThat(site.bridge("up").counts().enqueue()).isEqualTo(100);
+    }
+
+    @Test
+    void namesTheReceiveMaximumAsTheBottleneck() {
+        local.maxQueueLength = 8_000;
+        site.uplink = new Link(site.scheduler, site.cloud, Duration.ofMillis(150));
+        site.start(UP);
+
+        publish(8_000, 1, false);
+        site.run(Duration.ofSeconds(10));
+
+        assertThat(site.bridge("up").advice()).contains("Receive Maximum", "mqtt.max_inflight", "pool_size");
+        site.run();
+        assertThat(site.bridge("up").advice()).isNull();
+    }
+
+    @Test
+    void aRestartIsALostSessionAndNoFurtherDrop() {
+        site.start(UP);
+        publish(1_100, 1, false);
+        site.run();
+        long dropped = local.dropped();
+
+        local.restart();
+        site.run();
+
+        assertThat(warnings()).contains("session_lost");
+        assertThat(site.bridge("up").sourceReport().sourceDropped()).isEqualTo(dropped);
+    }
+
+    private void publish(int count, int qos, boolean retain) {
+        IntStream.range(0, count)
+                .forEach(i -> site.local.model.route(Publication.of("a/" + i, "x", qos, retain), null));
+    }
+
+    private void trickle(int count, Duration interval, boolean retain) {
+        for (int i = 0; i < count; i++) {
+            publish(1, 1, retain);
+            site.run(interval);
+        }
+    }
+
+    private int delivered() {
+        return site.cloud.published("a/#").size();
+    }
+
+    private List<String> warnings() {
+        return site.bridge("up").sourceReport().warnings().stream()
+                .map(SourceWarning::kind)
+                .toList();
+    }
+}
