@@ -84,7 +84,6 @@ class ArchitectureTest {
             Map.entry("ingress.session.monitor", List.of("SourceMonitor", "SourceWarning")),
             Map.entry("ingress.session.stored", List.of("LocalSubscription", "Selection", "SessionStore")),
             Map.entry("egress.feed", List.of("DeliveryProblem", "SendGate", "SendingContext")),
-            Map.entry("egress.poison", List.of("ControlCandidate")),
             Map.entry("egress.send", List.of("RemotePublisher")),
             Map.entry("egress.batch", List.of()),
             Map.entry("bridge.retained", List.of()),

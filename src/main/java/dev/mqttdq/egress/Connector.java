@@ -8,8 +8,6 @@ import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.feed.PartitionFeeds;
 import dev.mqttdq.egress.flow.FlowStats;
-import dev.mqttdq.egress.poison.ControlCandidate;
-import dev.mqttdq.egress.poison.PoisonIsolation;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.send.ConnectorState;
 import dev.mqttdq.egress.send.MessageSender;
@@ -28,12 +26,12 @@ import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.client.Network.IoThread;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +57,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     private final EventLoop loop;
     private final CoalescedTask pumpTask;
     private final PartitionFeeds feeds;
-    private final PoisonIsolation isolation;
+
     private final Sender sender;
     private final ConnectorHealth health;
     private final ConnectionDemand demand;
@@ -94,12 +92,12 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         pumpTask = new CoalescedTask(loop, this::pump);
         feeds = new PartitionFeeds(
                 partitions, queue -> new PartitionFeed(queue, loop, this::pump, network.held(), () -> this.settings));
-        isolation = new PoisonIsolation(feeds, context.lastAccepted(), context.quota(), now());
-        Sender.Parts parts = new Sender.Parts(context, loop, feeds, isolation, pumpTask, this::remoteResponded);
+
+        Sender.Parts parts = new Sender.Parts(context, loop, feeds, pumpTask, this::remoteResponded);
         sender = settings.batch().isEnabled()
                 ? new BatchSender(parts, settings, bridgeRate)
                 : new MessageSender(parts, settings, bridgeRate);
-        health = new ConnectorHealth(index, clientId, isolation, sender::problem);
+
         resumption = new SessionResumption(settings, network.random());
         session = SupervisedConnection.publishing(
                         context.connections(),
@@ -110,13 +108,14 @@ final class Connector implements ConnectionListener<PublishingConnection> {
                         this)
                 .guardedBy(context.runtime().lease())
                 .reconnectingThrough(this::reconnectIfPublishing);
+        health = new ConnectorHealth(index, session, sender);
         snapshot = takeSnapshot();
     }
 
     private ConnectionSettings sessionSettings() {
         boolean sharing = demand.beginAttempt(needsOwnConnection());
         String id = sharing ? ClientIds.of(settings, context.sending().node(), 0) : clientId;
-        health.connecting(id);
+
         ConnectionOptions options = ConnectionOptions.DEFAULT
                 .with(ConnectionOptions.Feature.SHARE_CLIENT_ID, sharing)
                 .withMinBytesPerSecond(sender.minBytesPerSecond())
@@ -129,9 +128,9 @@ final class Connector implements ConnectionListener<PublishingConnection> {
                         .with(options));
     }
 
-    /** A longer transfer allowance applies to a whole connection, and a poison message would disconnect the other connectors. */
+    /** A longer transfer allowance applies to a whole connection. */
     private boolean needsOwnConnection() {
-        return sender.minBytesPerSecond() < ConnectionOptions.DEFAULT.minBytesPerSecond() || isolation.isSearching();
+        return sender.minBytesPerSecond() < ConnectionOptions.DEFAULT.minBytesPerSecond();
     }
 
     private void enter(ConnectorState next) {
@@ -154,24 +153,21 @@ final class Connector implements ConnectionListener<PublishingConnection> {
 
     void feedFrom(List<PartitionQueue> partitions) {
         feeds.replace(partitions);
-        isolation.partitionsReplaced(now());
-        pump();
-    }
 
-    void offerControls(List<ControlCandidate> candidates) {
-        isolation.offerControls(candidates);
+        pump();
     }
 
     void reconfigure(BridgeSettings settings, RateLimit bridgeRate) {
         this.settings = settings;
         sender.reconfigure(settings, bridgeRate);
-        isolation.settingsChanged();
+
         pump();
     }
 
     /** Keeps the connection, but returns the backlog to the disk, where an operator can delete it. */
     void pause(boolean paused) {
         this.paused = paused;
+        context.hangUps().outage(now());
         whenIdle(() -> {
             if (this.paused) {
                 abandonSession("the bridge is paused");
@@ -250,8 +246,8 @@ final class Connector implements ConnectionListener<PublishingConnection> {
             return;
         }
         this.connection = connection;
-        sender.connected(connack, health.connected(session.server().toString(), now()));
-        isolation.connected(connection, now());
+        sender.connected(connack, health.connected(session.server().toString()));
+
         demand.connected();
         if (state == ConnectorState.CONNECTING) {
             enter(resuming ? ConnectorState.RESUMING : ConnectorState.GATED);
@@ -278,16 +274,14 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     @Override
     public void disconnected(RemoteException reason) {
         boolean proven = state == ConnectorState.PROVEN;
-        health.disconnected(reason, !sender.isIdle() && (!proven || sender.isRestricted()), now());
+        health.disconnected(reason);
         if (connection == null) {
             connectFailed(reason);
         } else {
+            rejoinWithOthers(connection, reason.disconnect());
             connection = null;
             interruptInflight(reason, proven);
-            if (isolation.isCausedByOtherUser(reason)) {
-                // That user paces its retries, and they must not lengthen the back-off of the others.
-                session.proved();
-            }
+            sender.sampleHangUps();
             logDiagnosis();
         }
         if (state.endsWithConnection()) {
@@ -296,13 +290,29 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         snapshot = takeSnapshot();
     }
 
+    /** If another user's message has closed a shared connection, that user paces the reconnects. */
+    private void rejoinWithOthers(PublishingConnection closed, @Nullable Disconnect facts) {
+        if (facts != null && facts.foreignPublishes() > 0) {
+            closed.whenReopened(() -> loop.execute(() -> session.reconnectAfter(Duration.ZERO)));
+            if (facts.publishes() == 1) {
+                session.proved();
+            }
+        }
+    }
+
     private void connectFailed(RemoteException reason) {
         sender.outcomes().countRetries(Reason.CONNECT_FAILED, 1);
         demand.connectFailed();
         if (!resumption.connectFailed(reason)) {
             abandonSession(String.valueOf(reason.getMessage()));
         }
-        isolation.connectFailed(reason, now());
+        if (!reason.isOwnReconnect() && !reason.isFailedSessionCheck()) {
+            context.hangUps().outage(now());
+        }
+        // A hang-up has kept what was read ahead, which an overflow could not drop.
+        if (sender.isIdle() && sender.backlog() > 0) {
+            sender.rewind();
+        }
     }
 
     /** Keeps the deliveries for a resumed session, or requeues their messages. */
@@ -310,17 +320,16 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         List<Delivery> inflight = feeds.inflight();
         sender.disconnected(reason);
         boolean resumable = !paused
-                && !isolation.isActive()
+                && !sender.isRestricted()
                 && inflight.stream().anyMatch(delivery -> delivery.publish().qos() == Qos.EXACTLY_ONCE);
-        if (!resumable || !resumption.suspend()) {
-            Consumer<Duration> reconnectAfter = delay -> loop.execute(() -> session.reconnectAfter(delay));
-            sender.requeue(
-                    new PublishFailure(isolation.attribute(reason, inflight, proven, reconnectAfter, now()), reason));
+        if ((!resumable || !resumption.suspend()) && sender.interrupt(reason, proven)) {
+            session.proved();
+            session.reconnectAfter(context.hangUps().reconnectDelay());
         }
     }
 
     private void logDiagnosis() {
-        DeliveryProblem diagnosis = health.diagnosis(now());
+        DeliveryProblem diagnosis = health.diagnosis();
         if (diagnosis != null) {
             context.refusals()
                     .warn(suppressed -> log.warn(
@@ -345,7 +354,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
 
     private void pump() {
         feeds.forEach(PartitionFeed::recordPublished);
-        isolation.shareLastAccepted();
+
         if (state == ConnectorState.RESUMING && sender.isIdle()) {
             enter(ConnectorState.CONNECTING);
             replaceConnection();
@@ -369,12 +378,12 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         if (connection == null && feeds.any(PartitionFeed::blocksOthers)) {
             abandonSession("other messages need the memory");
         }
-        isolation.forgetDroppedSuspects();
+        sender.sampleHangUps();
         RemoteException timeout = sender.checkAckTimeout(connection);
         if (timeout != null) {
             session.renew(timeout);
         } else {
-            sender.sampleProgress(paused, health.problem(now()) == null);
+            sender.sampleProgress(paused, health.problem() == null);
         }
         if (demand.sample(flowStats().bottleneck(), needsOwnConnection()) && state.isPublishing()) {
             reconnectWhenIdle(this::moveConnection);
@@ -390,7 +399,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     }
 
     private ConnectorSnapshot takeSnapshot() {
-        return health.snapshot(connection != null, sender.backlog(), sender.inflightMessages(), now());
+        return health.snapshot(connection != null, sender.backlog(), sender.inflightMessages());
     }
 
     EventLoop loop() {

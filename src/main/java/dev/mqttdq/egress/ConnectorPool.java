@@ -4,11 +4,10 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.feed.ConnectorContext;
-import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
-import dev.mqttdq.egress.flow.RemoteQuota;
-import dev.mqttdq.egress.poison.ControlCandidate;
+import dev.mqttdq.egress.retry.HangUpPolicy;
+import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -20,7 +19,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -64,8 +62,7 @@ public final class ConnectorPool {
                 connections,
                 new RepeatedWarning(nanoTime),
                 new RepeatedWarning(nanoTime),
-                new AtomicLong(nanoTime.getAsLong()),
-                new RemoteQuota());
+                new HangUpPolicy(settings.name(), new BackOff(runtime.network().random()), nanoTime.getAsLong()));
         RateLimit rateLimit = new RateLimit(settings.maxPublishRate());
         int size = settings.poolSize();
         connectors = IntStream.range(0, size)
@@ -116,16 +113,6 @@ public final class ConnectorPool {
             List<PartitionQueue> own = every(connectors.size(), i, partitions);
             connector.loop().execute(() -> connector.feedFrom(own));
         }
-    }
-
-    /** Whether a connector has repeatedly failed to publish a message. */
-    public boolean suspectsPoison() {
-        return snapshots().stream().anyMatch(connector -> connector.cause() == DeliveryProblem.Cause.POISON_SUSPECTED);
-    }
-
-    /** Replaces the earlier offer. */
-    public void offerControls(List<ControlCandidate> candidates) {
-        onEach(connector -> connector.offerControls(candidates));
     }
 
     /** Pauses or resumes sending. Connections stay open. */

@@ -1,7 +1,7 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
-import java.time.Duration;
 
 /**
  * Follows the network connections to one broker, however many users each has. Called on their I/O threads; no method may block. Each
@@ -10,6 +10,9 @@ import java.time.Duration;
 public interface ConnectionObserver {
 
     ConnectionObserver NONE = new ConnectionObserver() {};
+
+    /** The first may have been on a dead link. The second pings ahead of any message, so none was the cause. */
+    int UNCONFIRMED_FOR_QOS_1 = 2;
 
     default void connecting(MqttConnection connection, ConnectionSettings settings) {}
 
@@ -21,19 +24,20 @@ public interface ConnectionObserver {
 
     default void ignoresPings(MqttConnection connection, boolean ignores) {}
 
-    default Qos0Confirmation qos0Confirmation() {
-        return Qos0Confirmation.WORKS;
+    /** How many connections in a row have waited in vain for the confirmation of QoS 0 messages. */
+    default int unconfirmedConnections() {
+        return 0;
     }
 
-    default void observed(Qos0Confirmation evidence) {}
+    /** Raises that number, or resets it with 0. */
+    default void countUnconfirmed(int connections) {}
 
-    /**
-     * An accepted connection has ended. Returns the reason to report to its users.
-     *
-     * @param idle the time since the last packet in either direction
-     */
-    default RemoteException lost(MqttConnection connection, RemoteException reason, Duration idle) {
-        return reason;
+    /** An accepted connection has ended. */
+    default void lost(MqttConnection connection, Disconnect facts) {}
+
+    /** Whether no message may be sent for the moment. */
+    default boolean holdsPublishing() {
+        return false;
     }
 
     default void closed(MqttConnection connection) {}

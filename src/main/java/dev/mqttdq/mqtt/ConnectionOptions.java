@@ -28,6 +28,8 @@ public record ConnectionOptions(
     public enum Feature {
         /** Use MQTT 3.1.1 if the broker does not support MQTT 5. */
         VERSION_FALLBACK,
+        /** The only attempt of a connection test: it falls back without waiting, and its version is not recorded. */
+        TEST,
         /** Send Maximum Packet Size. Brokers silently discard larger messages; another instance dispatches them to other consumers. */
         ANNOUNCE_PACKET_LIMIT,
         TOPIC_ALIASES,

@@ -45,10 +45,8 @@ public interface PublishingConnection extends MqttConnection {
     /** Whether no response can be expected yet: the oldest unacknowledged packet may be in transit, or reading is paused. */
     boolean isTransferring();
 
-    /** Shared by all users of the connection, and kept across its reconnects. Null if it has only one user. */
-    default @Nullable IsolationTurns isolationTurns() {
-        return null;
-    }
+    /** After a close, runs a task once, on any thread, when a user of this shared connection has opened it again. */
+    default void whenReopened(Runnable task) {}
 
     /** Whether messages wait for the rate limit of the broker's profile. */
     boolean isRateLimited();

@@ -34,7 +34,7 @@ class DeadLettersIT {
                     .config("""
                     local { server = "%s" }
                     remotes { far { server = "%s" } }
-                    bridges { b { remote = far, filter_topic = "d/#", remote_topic = "${topic}" } }
+                    bridges { b { remote = far, hang_up_timeout_s = 1, filter_topic = "d/#", remote_topic = "${topic}" } }
                     """.formatted(local.address(), remote.address()));
             try (ServiceProcess service = builder.start().awaitReady()) {
                 service.status().awaitOk("b");

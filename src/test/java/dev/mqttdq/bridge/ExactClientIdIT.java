@@ -202,8 +202,9 @@ class ExactClientIdIT {
                                 exchange -> (exchange.packet().retain() ? Reaction.HANG_UP : Reaction.ANSWER)
                                         .react(exchange));
                 Publisher site = Publisher.to(local);
-                InProcessService service =
-                        InProcessService.start(directory, config(peer.address(), UP + down("a", "x")))) {
+                InProcessService service = InProcessService.start(
+                        directory,
+                        config(peer.address(), "bridges.up.hang_up_timeout_s = 1\n" + UP + down("a", "x")))) {
             List.of("up", "a").forEach(service.status()::awaitOk);
             site.publish("up/poison", 1, true, new MqttProperties());
             site.publishEach(20, 1, "up/1", "up/2");

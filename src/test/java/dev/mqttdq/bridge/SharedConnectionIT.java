@@ -63,7 +63,7 @@ class SharedConnectionIT {
     void onlyThePoisonMessageIsDeadLettered() {
         remote.on(
                 PUBLISH, exchange -> (exchange.packet().retain() ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
-        try (InProcessService service = start("")) {
+        try (InProcessService service = start("hang_up_timeout_s = 1")) {
             BRIDGES.forEach(service.status()::awaitOk);
             assertThat(remote.open()).isOne();
             publisher.publishEach(MESSAGES / 2, 1, "a/1", "a/2", "b/1", "b/2", "c/1", "c/2");

@@ -108,15 +108,12 @@ class ConnectorTest {
         remote.runUntil("all is settled", () -> queue.settled().size() == 300);
 
         assertThat(remote.deliveries()).doesNotContain(0);
-        assertThat(remote.connectionAttempts()).isLessThan(50);
+        assertThat(remote.connectionAttempts()).isLessThan(50 + topics / 4);
     }
 
-    /**
-     * With one topic, the only control of a poison search would overtake the suspect. The interval decides when the quota recovers. At
-     * 310 ms it does so just before the first control, which looks exactly like a poison message: the documented exception to order.
-     */
+    /** The interval decides when the quota recovers. */
     @ParameterizedTest
-    @ValueSource(ints = {0, 20, 40, 60, 80, 100, 120, 140, 160, 180, 200, 220, 240, 260, 280, 300, 320, 330})
+    @ValueSource(ints = {0, 20, 40, 60, 80, 100, 120, 140, 160, 180, 200, 220, 240, 260, 280, 300, 310, 320, 330})
     void aRemoteThatClosesAboveARateGetsATopicInOrder(int intervalMillis) {
         remote.setQuota(30);
         connect(bridge(), queue);
@@ -141,43 +138,25 @@ class ConnectorTest {
         assertThat(cause(pool)).isEqualTo(Cause.RATE_LIMITED);
         remote.setQuota(0);
         remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
+        remote.runFor(Duration.ofSeconds(2));
         assertThat(problem(pool)).isEmpty();
     }
 
-    /** A link that is cut very often raises the same suspicion. */
     @Test
-    void aSuspectedQuotaDelaysAPoisonDiagnosisByOnePausePerRound() {
+    void pacingNeitherHidesAPoisonMessageNorPreventsItsTimeout() {
         remote.setQuota(30);
         ConnectorPool pool = connect(bridge(), queue);
         append(queue, 200, Qos.AT_LEAST_ONCE, 10);
-        remote.runUntil("it pauses", () -> problem(pool).contains("pauses for 10 s"));
-        remote.setQuota(0);
-        remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
-
-        queue.append(remote.poison("one"));
-        for (int i = 0; i < 10; i++) {
-            queue.append(remote.message("one", Qos.AT_LEAST_ONCE, 10));
-        }
-        remote.runFor(Duration.ofSeconds(60));
-
-        assertThat(queue.settled()).hasSize(211).containsEntry(200L, Settlement.dropped(DropReason.HUNG_UP));
-    }
-
-    @Test
-    void aSuspectedQuotaNeitherHidesNorPreventsAPoisonDiagnosis() {
-        remote.setQuota(30);
-        ConnectorPool pool = connect(bridge(), queue);
-        append(queue, 200, Qos.AT_LEAST_ONCE, 10);
-        remote.runUntil("it slows down", () -> problem(pool).contains("publishes at most"));
+        remote.runUntil("it pauses", () -> problem(pool).contains("set max_publish_rate"));
         remote.setQuota(0);
         remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
 
         queue.append(remote.poison("poison"));
         remote.runUntil("the message is named", () -> problem(pool).contains("after publishing to out/poison"));
         assertThat(cause(pool)).isEqualTo(Cause.POISON_SUSPECTED);
-        assertThat(problem(pool)).contains("publishes at most");
+        assertThat(problem(pool)).contains("set max_publish_rate");
 
-        for (int i = 0; i < 120 && !queue.settled().containsKey(200L); i++) {
+        for (int i = 0; i < 320 && !queue.settled().containsKey(200L); i++) {
             append(queue, 1, Qos.AT_LEAST_ONCE, 10);
             remote.runFor(Duration.ofSeconds(1));
         }
@@ -186,24 +165,6 @@ class ConnectorTest {
 
     private static String problem(ConnectorPool pool) {
         return Objects.requireNonNullElse(pool.snapshots().get(0).problem(), "");
-    }
-
-    @Test
-    void theRateThatARemoteHasEnforcedExpires() {
-        remote.setQuota(30);
-        ConnectorPool pool = connect(bridge(), queue);
-        append(queue, 200, Qos.AT_LEAST_ONCE, 10);
-        remote.runUntil("it slows down", () -> problem(pool).contains("publishes at most"));
-        assertThat(cause(pool)).isEqualTo(Cause.RATE_LIMITED);
-        assertThat(pool.snapshots().get(0).problem()).contains("publishes at most 2.", "set max_publish_rate");
-
-        remote.setQuota(0);
-        remote.runFor(Duration.ofMinutes(11));
-
-        assertThat(pool.snapshots().get(0).problem()).isNull();
-        append(queue, 200, Qos.AT_LEAST_ONCE, 10);
-        remote.runFor(Duration.ofSeconds(10));
-        assertThat(queue.settled()).hasSize(400);
     }
 
     @Test
@@ -256,12 +217,12 @@ class ConnectorTest {
     }
 
     @Test
-    void aPlannedReconnectDoesNotEndPoisonIsolation() {
+    void aPlannedReconnectDoesNotForgetAHangUp() {
         BridgeSettingsBuilder settings = bridge().link(Map.of("clientid", "device"));
         BrokerSettings device = settings.build(Path.of("")).remote();
         ConnectorPool pool = connect(settings, queue);
         queue.append(remote.poison("poison"));
-        remote.runUntil("the search has begun", () -> cause(pool) == DeliveryProblem.Cause.POISON_SUSPECTED);
+        remote.runUntil("it is reported", () -> cause(pool) == DeliveryProblem.Cause.POISON_SUSPECTED);
 
         // Changing the will replaces the shared connection: first during an attempt, then after its CONNACK.
         int attempts = remote.connectionAttempts();

@@ -9,7 +9,6 @@ import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import dev.mqttdq.testkit.Mosquitto;
@@ -86,7 +85,6 @@ class HangUpsIT {
     /** @param after so many of the ordinary messages */
     record Case(Taboo taboo, ProtocolVersion version, int after, int connections, int retries) {}
 
-    /** Connections and retries in turn, so that each value meets each of another kind. */
     /** One case for each cause. The simulation varies the position in the backlog and the other settings. */
     static Stream<Case> cases() {
         AtomicInteger turn = new AtomicInteger();
@@ -112,18 +110,18 @@ class HangUpsIT {
                 .version(which.version)
                 .connections(which.connections)
                 .partitions(4)
-                .maxPublishRetries(which.retries);
+                .maxPublishRetries(which.retries)
+                .hangUpTimeout(Duration.ofSeconds(1));
         try (RemoteSide bridge = RemoteSide.opened(settings.build(directory), InstantSource.system())) {
             bridge.appendAll(ordinary(0, which.after));
             bridge.append(which.taboo.message);
             bridge.appendAll(ordinary(which.after, MESSAGES));
-            // Without a later message as a control, nothing would show that the remote still accepts any.
-            bridge.append(controlTopic(which.taboo.message.topic()), "", Qos.AT_LEAST_ONCE);
+
             bridge.start();
 
             bridge.awaitDrained();
 
-            assertThat(bridge.counters().publish()).isEqualTo(MESSAGES + 1);
+            assertThat(bridge.counters().publish()).isEqualTo(MESSAGES);
             assertThat(bridge.counters().drop(DropReason.HUNG_UP)).isOne();
             assertThat(bridge.deadLetters().messages())
                     .hasSize(1)
@@ -144,14 +142,6 @@ class HangUpsIT {
         }
     }
 
-    private static String controlTopic(String inPartitionOf) {
-        return IntStream.range(0, 100)
-                .mapToObj(i -> "control/" + i)
-                .filter(topic -> TopicHash.partition(topic, 4) == TopicHash.partition(inPartitionOf, 4))
-                .findFirst()
-                .orElseThrow();
-    }
-
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void keepsEveryMessageWhileTheRemoteAcceptsNone(boolean reportsQuota) {
@@ -160,7 +150,7 @@ class HangUpsIT {
                 BridgeSettingsBuilder.to(peer.port()).maxPublishRetries(2).build(directory), InstantSource.system())) {
             bridge.appendAll(ordinary(0, reportsQuota ? 1 : 3));
             bridge.start();
-            peer.awaitReceived(CONNECT, reportsQuota ? 3 : 14);
+            peer.awaitReceived(CONNECT, reportsQuota ? 3 : 7);
             bridge.awaitProblem(reportsQuota ? "quota exceeded" : "all are kept");
             peer.on(PUBLISH, Reaction.ANSWER);
 
@@ -175,26 +165,29 @@ class HangUpsIT {
                 exchange -> (exchange.packet().qos() == 2 ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
         try (RemoteSide bridge =
                 RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).build(directory), InstantSource.system())) {
-            bridge.appendAll(IntStream.range(0, 100)
+            bridge.appendAll(IntStream.range(0, 20)
                     .mapToObj(i -> Taboo.message("bad/" + i, TEXT, Qos.EXACTLY_ONCE, false))
                     .toList());
             bridge.appendAll(ordinary(0, 100));
             bridge.start();
 
             await().atMost(Duration.ofMinutes(1)).until(() -> bridge.counters().publish() == 100);
-            assertThat(peer.connections()).isLessThan(40);
+            assertThat(peer.connections()).as("about one for each topic").isLessThan(40);
             bridge.awaitProblem("remote_qos = 1");
         }
     }
 
     @Test
-    void usesTheNextMessageOfTheTopicIfThereIsNoOtherControl() {
+    void theOnlyTopicContinuesAfterTheTimeout() {
         peer.on(
                 PUBLISH,
                 exchange ->
                         (exchange.packet().text().equals("0 ") ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
-        try (RemoteSide bridge =
-                RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).build(directory), InstantSource.system())) {
+        try (RemoteSide bridge = RemoteSide.opened(
+                BridgeSettingsBuilder.to(peer.port())
+                        .hangUpTimeout(Duration.ofSeconds(1))
+                        .build(directory),
+                InstantSource.system())) {
             bridge.appendEach("t", 0, 5, Qos.AT_LEAST_ONCE);
             bridge.start();
 

@@ -242,6 +242,7 @@ class PersistentSessionIT {
                 RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(peer.port())
                         .persistentSession()
                         .link(Map.of("max_reconnect_delay_s", 1))
+                        .hangUpTimeout(Duration.ofSeconds(1))
                         .build(directory))) {
             bridge.append("bad", "poison", Qos.EXACTLY_ONCE);
             bridge.appendEach("good", 0, 5, Qos.EXACTLY_ONCE);

@@ -77,8 +77,9 @@ class Qos0IT {
                 PUBLISH,
                 exchange ->
                         (exchange.packet().topic().equals("bad") ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
-        try (RemoteSide bridge =
-                RemoteSide.started(BridgeSettingsBuilder.to(peer.port()).build(directory))) {
+        try (RemoteSide bridge = RemoteSide.started(BridgeSettingsBuilder.to(peer.port())
+                .hangUpTimeout(Duration.ofSeconds(1))
+                .build(directory))) {
             bridge.append("bad", "poison", Qos.AT_MOST_ONCE);
             bridge.appendEach("good", 0, 5, Qos.AT_MOST_ONCE);
 

@@ -26,8 +26,11 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The senders and receivers of batched links as separate processes, in virtual time. */
 class BatchScenariosTest {
@@ -296,7 +299,7 @@ class BatchScenariosTest {
     void aMessageWithoutAReceiptBacksOffAndStaysVisibleWhileOtherPartitionsFlow() {
         network.cloud.loses = (clientId, message) -> message.payload().length > 50_000;
         Node hub = network.start("hub", RECEIVER);
-        Node site = sender("site", "buffer_pool_size = 2");
+        Node site = sender("site", "buffer_pool_size = 2, hang_up_timeout_s = 0");
         List<String> large = burst(site, "d/1", 1, 100_000);
 
         String other = IntStream.range(0, 100)
@@ -323,6 +326,50 @@ class BatchScenariosTest {
                 () -> site.bridge().status() == BridgeStatus.OK
                         && hub.bridge().counts().publish() == 181);
         assertThat(hub.local.values("site/d/1")).isEqualTo(large);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4})
+    @Tag("slow")
+    void aBatchAboveTheReceiversPacketLimitBacksOffAndBlocksOthersOnlyUntilTheTimeout(int partitions) {
+        Node hub = network.start("hub", RECEIVER, "remotes.cloud.max_packet_size = 1MB");
+        Node site = sender("site", "buffer_pool_size = " + partitions);
+        burst(site, "d/large", 1, 1_100_000);
+        for (int i = 0; i < 240; i++) {
+            site.local.publish("d/" + i % 8, Integer.toString(i));
+            network.run(Duration.ofMillis(500));
+            if (i > 20) {
+                assertThat(site.bridge().status()).isEqualTo(BridgeStatus.PARTIAL);
+            }
+        }
+        assertThat(network.cloud.published("batches/site").stream()
+                        .filter(batch -> batch.payload().length > 1 << 20)
+                        .count())
+                .isLessThanOrEqualTo(5);
+        assertThat(site.bridge().counts().drop()).isZero();
+
+        network.runUntil(ofMinutes(4), () -> hub.bridge().counts().publish() == 240);
+        assertThat(site.bridge().losses().deadLetters()).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMissingOrFullReceiverCausesNoDeadLetter(boolean missing) {
+        Node hub = network.start("hub", RECEIVER + ", buffer_pool_size = 1, queue.max_total_bytes = 1MB");
+        Node site = sender("site", "hang_up_timeout_s = 10");
+        if (missing) {
+            hub.stop();
+        } else {
+            hub.pause();
+        }
+        burst(site, "d/1", 12, 60_000);
+        for (int i = 0; i < 60; i++) {
+            burst(site, "d/" + i % 8, 1, 8);
+            network.run(ofSeconds(30));
+        }
+
+        assertThat(site.bridge().counts().publish()).isLessThan(72);
+        assertThat(site.bridge().counts().drop()).isZero();
     }
 
     @Test

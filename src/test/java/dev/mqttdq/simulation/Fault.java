@@ -10,6 +10,10 @@ enum Fault {
     FOREIGN_CLIENT,
     DENIED_TOPIC,
     POISON,
+    HANG_UP_ON_TOPIC,
+    HANG_UP_ON_ALL,
+    RATE_LIMIT,
+    DEAD_NODES,
     BATCH_CHAOS,
     BATCH_LIMIT,
     CONSUMER_RECONNECT,
@@ -39,5 +43,9 @@ enum Fault {
 
     boolean affectsStorage() {
         return name().startsWith("DISK");
+    }
+
+    boolean affectsOneTopic() {
+        return this == DENIED_TOPIC || this == POISON || this == HANG_UP_ON_TOPIC;
     }
 }

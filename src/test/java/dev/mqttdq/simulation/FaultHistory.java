@@ -25,6 +25,10 @@ final class FaultHistory {
         periods.add(new Period(fault, host, scheduler.nanoTime() + duration.toNanos()));
     }
 
+    boolean ever(Predicate<Fault> kind) {
+        return periods.stream().map(Period::fault).anyMatch(kind);
+    }
+
     boolean isEmpty() {
         return periods.isEmpty();
     }

@@ -12,6 +12,8 @@ import java.util.Random;
 /** Injects random faults and operator actions. Each ends by itself. */
 final class Faults {
 
+    static final String DENIED_SUFFIX = "/t1";
+
     private final World world;
     private final Hosts hosts;
     private final Random random;
@@ -32,9 +34,13 @@ final class Faults {
         }
         hosts.all().forEach(host -> host.disk.setOverwrite(world.pick(List.of(SimulatedDisk.Overwrite.values()))));
         kinds.removeIf(kind -> kind.name().startsWith("BATCH") && !scenario.isBatched());
+        // Only such runs can show that one topic stalls the others.
+        if (random.nextInt(16) == 0) {
+            kinds.removeIf(kind -> !kind.affectsOneTopic());
+        }
         // A few kinds per run meet each other more often than all kinds at once would.
         Collections.shuffle(kinds, random);
-        kinds.subList(random.nextInt(8), kinds.size()).clear();
+        kinds.subList(Math.min(kinds.size(), random.nextInt(8)), kinds.size()).clear();
         // Few replays are complete, because most bridges keep nothing or have delivered nothing in the period.
         if (!kinds.isEmpty() && random.nextInt(3) == 0) {
             kinds.add(Fault.REPLAY);
@@ -93,9 +99,21 @@ final class Faults {
             case DENIED_TOPIC ->
                 during(
                         duration,
-                        on -> restrictions.denies =
-                                topic -> on && (topic.endsWith("/t1") || topic.startsWith(Scenario.BATCH_TOPIC)));
+                        on -> restrictions.denies = topic ->
+                                on && (topic.endsWith(DENIED_SUFFIX) || topic.startsWith(Scenario.BATCH_TOPIC)));
             case POISON -> world.publish(bridge, "poison" + random.nextInt(2), random.nextInt(3), 0, true);
+            case HANG_UP_ON_TOPIC ->
+                during(duration, on -> restrictions.hangsUpOn = topic -> on && topic.endsWith(DENIED_SUFFIX));
+            case HANG_UP_ON_ALL -> during(duration, on -> restrictions.hangsUpOn = topic -> on);
+            case RATE_LIMIT ->
+                during(
+                        duration,
+                        on -> restrictions.limitRate(
+                                on ? world.pick(List.of(0.5, 3.0, 20.0)) : 0, 1 + random.nextInt(30)));
+            case DEAD_NODES -> {
+                during(duration, on -> restrictions.reachesDeadNode = () -> on && random.nextInt(4) > 0);
+                link.cut();
+            }
             case BATCH_CHAOS -> during(duration, on -> world.remote.policy(LedgerPolicy.class).batches.unreliable = on);
             case BATCH_LIMIT ->
                 during(

@@ -24,13 +24,16 @@ final class GatewaySite implements AutoCloseable {
 
     private static final int LOCAL_PORT = 1883;
 
-    private final Random random = new Random(1);
+    final Random random = new Random(1);
     final Scheduler scheduler = new Scheduler(random);
 
     final ScriptedBroker local = new ScriptedBroker();
     final ScriptedBroker cloud = new ScriptedBroker();
     final BrokerGateway gateway = new BrokerGateway(scheduler, cloud);
-    final Link uplink = new Link(scheduler, gateway, Duration.ofMillis(20));
+    final Restrictions restrictions = new Restrictions(scheduler);
+
+    /** A test may replace it before the start. */
+    Link uplink = new Link(scheduler, gateway, Duration.ofMillis(20));
 
     /** Refuses connections unless a test replaces it. */
     Link otherPorts = new Link(scheduler, gateway, Duration.ZERO);
@@ -48,6 +51,7 @@ final class GatewaySite implements AutoCloseable {
 
     GatewaySite(Path directory) {
         this.directory = directory;
+        cloud.model.policies.add(restrictions);
         otherPorts.setState(Link.State.REFUSING);
     }
 

@@ -26,6 +26,9 @@ final class Ledger {
     /** Longer than the keep-alive and the acknowledgement timeout need to notice a dead link. */
     private static final Duration STUCK = Duration.ofSeconds(150);
 
+    /** Longer than the minute for which a bridge pauses after each close. */
+    private static final Duration STARVED = Duration.ofSeconds(75);
+
     /** How long a settlement may take to survive a kill. */
     private static final Duration WRITTEN = Duration.ofMillis(100);
 
@@ -35,17 +38,13 @@ final class Ledger {
     /** The longest back-off before a failed write is retried. */
     private static final Duration STORAGE_RECOVERY = Duration.ofSeconds(31);
 
-    /** The lowest limits of failed attempts in a {@link Scenario}, for a bridge and for a queue. */
-    private static final int BRIDGE_ATTEMPTS = 3;
-
-    private static final int QUEUE_ATTEMPTS = 2;
-
     private static final String AROUND_FAULT = "it was settled around a crash or disk fault";
 
     private static final String DISABLED = "its bridge was disabled";
 
     final Reach reach = new Reach();
     final FaultHistory faults;
+    final RetryLimits retryLimits = new RetryLimits();
 
     private final Scheduler scheduler;
     private final Trace trace;
@@ -58,6 +57,7 @@ final class Ledger {
     private final Map<String, Message> lastRetained = new HashMap<>();
     private final Map<String, Message> newestWritten = new HashMap<>();
     private final Map<String, Message> newestStored = new HashMap<>();
+    private final Map<String, Long> lastDeliveryAt = new HashMap<>();
     private final Map<String, Long> lastExplained = new HashMap<>();
     /** Bridges that were disabled and have not subscribed again yet. */
     private final Set<String> purging = new HashSet<>();
@@ -198,6 +198,8 @@ final class Ledger {
             message.contents.stream()
                     .filter(lost -> lost.receptions == 0)
                     .forEach(lost -> lost.excuse("the broker lost its batch, which had no receipts"));
+        } else {
+            message.contents.forEach(lost -> lost.hungUp = true);
         }
     }
 
@@ -380,10 +382,11 @@ final class Ledger {
         message.excuse("is a dead letter");
     }
 
-    private static boolean hasFailed(Message message, Route route) {
-        return message.poison
-                || message.rejections > 0
-                || message.attempts >= (route.queue() ? QUEUE_ATTEMPTS : BRIDGE_ATTEMPTS);
+    /** Only proof or a setting may give a message up. */
+    private boolean hasFailed(Message message, Route route) {
+        return message.provenDefective
+                || retryLimits.areExceeded(message.route, message, scheduler.nanoTime())
+                || (route.batched() && retryLimits.areExceeded(route.receiver(), message, scheduler.nanoTime()));
     }
 
     boolean isTooOld(Message message, Route route) {
@@ -521,6 +524,7 @@ final class Ledger {
         Route route = routes.apply(message.route);
         require(topic.equals((route.queue() ? "" : "out/") + message.topic), "%s was delivered to %s", message, topic);
         explained(message.route);
+        lastDeliveryAt.put(message.route, scheduler.nanoTime());
         lastDelivered.put(message.topic, message);
         require(
                 duplicates.delivered(message, connection),
@@ -619,6 +623,27 @@ final class Ledger {
                     .filter(message -> message.route.equals(route) && now - message.waitingSince > STUCK.toNanos())
                     .findFirst()
                     .ifPresent(stuck -> require(false, "%s reports ok while %s is stuck", route, stuck));
+        }
+    }
+
+    /** While all faults so far concern single topics, a bridge has to keep delivering the others. */
+    void requireHealthyTopicsToFlow(String name) {
+        long since = scheduler.nanoTime() - STARVED.toNanos();
+        Route route = routes.apply(name);
+        if (route.queue()
+                || route.batched()
+                || lastDeliveryAt.getOrDefault(name, 0L) > since
+                || faults.ever(fault -> !fault.affectsOneTopic())) {
+            return;
+        }
+        for (Message message : pending(messages.size())) {
+            require(
+                    !message.route.equals(name)
+                            || message.publishedAt > since
+                            || message.poison
+                            || message.topic.endsWith(Faults.DENIED_SUFFIX),
+                    "%s is stalled by another topic",
+                    message);
         }
     }
 

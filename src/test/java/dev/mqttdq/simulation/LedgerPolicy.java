@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
@@ -67,7 +68,12 @@ final class LedgerPolicy implements BrokerPolicy {
     @Override
     public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
         if (!isBatch(message.topic())) {
-            return !isMarker(message.topic()) && read(message).poison ? Verdict.CLOSE : Verdict.ACCEPT;
+            if (isMarker(message.topic()) || !read(message).poison) {
+                return Verdict.ACCEPT;
+            }
+            return connection.broker.choices.contains(ModelBroker.Choice.NAMES_DEFECT)
+                    ? Verdict.disconnect(PACKET_TOO_LARGE)
+                    : Verdict.CLOSE;
         }
         if (Receipt.isTopic(message.topic()) || message.payload().length <= batches.maxBytes) {
             return Verdict.ACCEPT;
@@ -85,6 +91,11 @@ final class LedgerPolicy implements BrokerPolicy {
                 connection.name + " receives PUBLISH with QoS " + publication.qos() + ": " + message);
         checkRate(connection);
         boolean rejected = verdict.action() == Verdict.Action.REJECT && verdict.code() != 0;
+        List<Message> carried = message.contents == null ? List.of(message) : message.contents;
+        for (Message each : carried) {
+            each.hungUp |= verdict.action() == Verdict.Action.CLOSE;
+            each.provenDefective |= connection.v5 && carried.size() == 1 && verdict.code() == PACKET_TOO_LARGE;
+        }
         if (message.contents == null) {
             ledger.published(message);
             if (rejected) {

@@ -3,6 +3,7 @@ package dev.mqttdq.simulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The network path between the service and one broker. It delays bytes, resets connections, refuses them or swallows them. */
@@ -38,6 +39,9 @@ final class Link {
     private final List<Connection> open = new ArrayList<>();
     private State state = State.UP;
 
+    /** Lets a script schedule the fate of each new connection. */
+    Consumer<Connection> onConnect = connection -> {};
+
     Link(Scheduler scheduler, Server broker, Duration latency) {
         this.scheduler = scheduler;
         this.broker = broker;
@@ -57,6 +61,7 @@ final class Link {
         Connection connection = new Connection(client);
         connection.impair(state);
         open.add(connection);
+        onConnect.accept(connection);
         return connection;
     }
 
@@ -92,7 +97,7 @@ final class Link {
             server = broker.accept(this);
         }
 
-        private void impair(State by) {
+        void impair(State by) {
             reachesBroker &= by != State.SILENT;
             reachesClient &= by != State.SILENT && by != State.ONE_WAY;
         }
@@ -109,6 +114,11 @@ final class Link {
         void closeFromClient() {
             toBroker(() -> server.closedByPeer(false));
             scheduler.after(latency, () -> open.remove(this));
+        }
+
+        /** A proxy closes both sides in an orderly way. */
+        void close() {
+            server.closedByPeer(false);
         }
 
         void closeFromBroker() {
@@ -131,7 +141,7 @@ final class Link {
             });
         }
 
-        private void reset() {
+        void reset() {
             open.remove(this);
             impair(State.SILENT);
             client.closedByPeer(true);

@@ -46,6 +46,12 @@ final class Message {
     /** When the destination last refused it; 0 if it never did. */
     long rejectedAt;
 
+    /** The destination has named its defect, such as its size, in a response to it alone. */
+    boolean provenDefective;
+
+    /** Whether a broker has closed the connection on it, or lost its batch. */
+    boolean hungUp;
+
     int rejections;
     int replays;
 
@@ -145,10 +151,6 @@ final class Message {
 
     boolean isPassedOn() {
         return deliveries > 0 || handedOver;
-    }
-
-    int unansweredAttempts() {
-        return attempts - rejections - deliveries;
     }
 
     boolean isRetained() {

@@ -65,7 +65,8 @@ final class ModelBroker implements Link.Server {
     enum Choice {
         DELIVERS_QOS_2_BEFORE_RELEASE,
         REPORTS_UNKNOWN_RELEASE,
-        REPORTS_TAKEOVER
+        REPORTS_TAKEOVER,
+        NAMES_DEFECT
     }
 
     static final class Session {

@@ -54,8 +54,7 @@ final class Ordering {
                 queue.stream().takeWhile(one -> one.id < message.id).toList()) {
             if (older.rejectedAt > 0 && message.firstSentAt <= older.rejectedAt + REJECTION_IN_TRANSIT) {
                 mayBeLate(older, "was rejected while newer messages were in flight");
-            } else if (older.unansweredAttempts() >= 2) {
-                mayBeLate(older, "was a suspected poison message");
+
             } else {
                 overtakenBy.put(older, message);
                 queue.remove(older);

@@ -70,6 +70,7 @@ final class Scenario {
             Map.entry("site", List.of("north", "\"${node}\"")),
             Map.entry("max_publish_retries", List.of(-1, 3)),
             Map.entry("ack_timeout_s", List.of(3, 10)),
+            Map.entry("hang_up_timeout_s", List.of(20, 60)),
             Map.entry("max_publish_rate", List.of(0, 50, 22.5)),
             Map.entry("max_hops", List.of(0, 3)),
             Map.entry("queue.seg_bytes", List.of("128KB", "1MB")),
@@ -81,6 +82,7 @@ final class Scenario {
 
     static final Map<String, List<Object>> REMOTE_SETTINGS = new TreeMap<>(Map.ofEntries(
             Map.entry("profile", List.of("hivemq-cloud", "aws-iot-core")),
+            Map.entry("username", List.of("site")),
             Map.entry("connect_timeout_s", List.of(8)),
             Map.entry("connections", List.of(0, 1, 2)),
             Map.entry("max_reconnect_delay_s", List.of(2)),

@@ -40,7 +40,7 @@ class SharedIsolationScenariosTest {
                     () -> site.broker.accepted.size() == 480);
 
             // A message is dead-lettered only after another one was accepted.
-            for (int i = 480; i < 780 && bridge.dropped().size() < 8; i++) {
+            for (int i = 480; i < 880 && bridge.dropped().size() < 8; i++) {
                 append(bridge, i);
                 site.run(Duration.ofSeconds(1));
             }
@@ -95,16 +95,15 @@ class SharedIsolationScenariosTest {
         }
     }
 
-    /** Each control is sent at a reconnect, so a retry that does not wait for its acknowledgement would always spoil it. */
     @ParameterizedTest
     @CsvSource({"0, 10", "1, 10", "2, 5", "3, 7", "4, 12"})
-    void twoPoisonMessagesAreFoundWithRareControlsOnASlowLink(int seed, int secondsBetweenControls) {
+    void twoPoisonMessagesTimeOutBesideRareOthersOnASlowLink(int seed, int intervalSeconds) {
         try (PublishingSite site = new PublishingSite(seed, SLOW.multipliedBy(2))) {
             Outbound bridge = site.start(bridge("a", 1));
             bridge.append(DENIED + 0, 0, Qos.AT_LEAST_ONCE);
             bridge.append(DENIED + 1, 1, Qos.AT_LEAST_ONCE);
-            for (int i = 0; i < 7 && bridge.dropped().size() < 2; i++) {
-                site.run(Duration.ofSeconds(secondsBetweenControls));
+            for (int i = 0; i * intervalSeconds < 400 && bridge.dropped().size() < 2; i++) {
+                site.run(Duration.ofSeconds(intervalSeconds));
                 bridge.append("ok/1", i, Qos.AT_LEAST_ONCE);
             }
 
@@ -113,14 +112,14 @@ class SharedIsolationScenariosTest {
     }
 
     @Test
-    void theTestsOfAnotherBridgeDoNotLengthenTheReconnectDelay() {
+    void theRetriesOfAnotherBridgeDoNotLengthenTheReconnectDelay() {
         try (PublishingSite site = new PublishingSite(1, Duration.ofMillis(20))) {
-            Outbound failing = site.start(bridge("a", 1));
+            Outbound failing = site.start(bridge("a", 1).hangUpTimeout(Duration.ZERO));
             Outbound bystander = site.start(bridge("b", 1));
             failing.append(DENIED + 1, 0, Qos.AT_LEAST_ONCE);
             site.runUntil(
                     "it fails repeatedly",
-                    MINUTE,
+                    MINUTE.multipliedBy(10),
                     () -> site.broker.connections > 12 && bystander.connectors().isConnected());
 
             failing.connectors().pause(true);

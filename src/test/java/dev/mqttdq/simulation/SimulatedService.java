@@ -140,6 +140,7 @@ final class SimulatedService implements ActiveConfiguration {
         this.host = host;
         this.flows = flows;
         configuration = world.scenario.configuration(host.name);
+        world.ledger.retryLimits.configured(configuration);
         ownership = new SimulatedOwnership(world.scheduler, world.random);
         platform = new SimulatedPlatform(world.scheduler, world.random, port -> {
             world.ledger.require(
@@ -190,6 +191,7 @@ final class SimulatedService implements ActiveConfiguration {
     void reload() {
         Configuration before = configuration;
         configuration = world.scenario.configuration(host.name);
+        world.ledger.retryLimits.configured(configuration);
         ConfigurationDiff diff = ConfigurationDiff.between(before, configuration);
         for (ConfigurationListener listener : listeners) {
             try {

@@ -26,7 +26,6 @@ class SimulatedSettingsTest {
             "enqueue_timeout_ms",
             "queue_seg_bytes",
             "server",
-            "username",
             "password",
             "username_file",
             "password_file",

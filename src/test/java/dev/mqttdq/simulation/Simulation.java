@@ -89,7 +89,7 @@ final class Simulation {
         Map<String, List<Message>> probes = new TreeMap<>();
         boolean drained = false;
         for (long end = scheduler.nanoTime() + RECOVERY_LIMIT.toNanos(); !drained && scheduler.nanoTime() < end; ) {
-            // New messages show that the subscriptions work, and give the poison search its control messages.
+            // New messages show that the subscriptions work, and that the remote accepts other topics.
             for (String route : world.scenario.routes()) {
                 probes.computeIfAbsent(route, any -> new ArrayList<>()).add(world.publish(route, "probe", 1, 0, false));
             }
@@ -163,6 +163,7 @@ final class Simulation {
         } else {
             ledger.explained(route);
         }
+        ledger.requireHealthyTopicsToFlow(route);
         ledger.require(status.backlog() >= 0, "%s counts a backlog of %d", route, status.backlog());
         StatusCauses.unexplained(status.text(), ledger.faults)
                 .ifPresent(cause -> ledger.require(false, "no fault explains the status %s", status.text()));

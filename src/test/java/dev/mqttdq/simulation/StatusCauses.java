@@ -32,6 +32,7 @@ final class StatusCauses {
         add("No instance runs this bridge", fault -> fault == LEASE_LOSS || fault.affectsStorage());
         add("Paused by an operator", fault -> fault == PAUSE);
         add("The remote refuses some messages", fault -> fault == DENIED_TOPIC || fault == BATCH_LIMIT);
+        add("same credentials|data directory", fault -> false);
         add("refused the subscription", fault -> false);
         add("Messages run in a loop", fault -> false);
         add("Draining for scale-down", fault -> false);

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 
 /** Everything around the hosts of the service. */
 final class World {
@@ -36,6 +37,11 @@ final class World {
                 scenario.configuration(Scenario.MAIN_HOST).remotes().get("r").profile() != null;
         local = LedgerPolicy.broker("local", scheduler, ledger, trace, 0, random);
         remote = LedgerPolicy.broker("remote", scheduler, ledger, trace, profiled ? Scenario.PROFILE_RATE : 0, random);
+        for (ModelBroker broker : List.of(local, remote)) {
+            Stream.of(ModelBroker.Choice.values())
+                    .filter(any -> random.nextBoolean())
+                    .forEach(broker.choices::add);
+        }
         consumers =
                 new ModelConsumers(scheduler, ledger, scenario.consumers(), Duration.ofMillis(pick(List.of(1, 200))));
         latency = Duration.ofMillis(pick(List.of(2, 30, 300)));

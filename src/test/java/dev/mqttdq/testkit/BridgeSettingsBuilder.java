@@ -50,6 +50,7 @@ public final class BridgeSettingsBuilder {
     private BrokerSettings.LinkSettings link = BrokerSettings.LinkSettings.DEFAULT;
     private int maxPublishRetries = -1;
     private Duration ackTimeout = Duration.ofSeconds(30);
+    private Duration hangUpTimeout = Duration.ofMinutes(5);
     private Duration topicInterval = Duration.ZERO;
     private Keep keep = Keep.ALL;
 
@@ -171,6 +172,11 @@ public final class BridgeSettingsBuilder {
         return this;
     }
 
+    public BridgeSettingsBuilder hangUpTimeout(Duration timeout) {
+        hangUpTimeout = timeout;
+        return this;
+    }
+
     public BridgeSettingsBuilder topicInterval(Duration interval) {
         topicInterval = interval;
         return this;
@@ -225,6 +231,7 @@ public final class BridgeSettingsBuilder {
                         Map.entry("remoteRetain", remoteRetain),
                         Map.entry("maxPublishRetries", maxPublishRetries),
                         Map.entry("ackTimeout", ackTimeout),
+                        Map.entry("hangUpTimeout", hangUpTimeout),
                         Map.entry("topicInterval", topicInterval),
                         Map.entry(
                                 "queue",

@@ -8,6 +8,7 @@ import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.mqtt.client.LinkWarning;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.util.List;
@@ -86,8 +87,15 @@ public final class StatusRules {
         if (error != null && error.cause() == Cause.CLIENT_ID_CONFLICT) {
             return "Check the broker's log for this client ID, and give each site its own clientid_prefix";
         }
-        if (error != null && error.cause() == Cause.POISON_SUSPECTED) {
+        if (error != null && error.cause().isUnstableConnection()) {
             return "Check the remote's log, quota, ACL rules and message limits; queued messages stay on disk";
+        }
+        SourceWarning disconnects = warning(bridge, LinkWarning.FREQUENT_DISCONNECTS);
+        if (disconnects != null
+                && (finding == Finding.NONE_CONNECTED
+                        || finding == Finding.SOME_CONNECTED
+                        || finding == Finding.LOCAL_DISCONNECTED)) {
+            return disconnects.advice();
         }
         if (finding == Finding.OK
                 && bridge.link().bottleneck() == Bottleneck.WINDOW

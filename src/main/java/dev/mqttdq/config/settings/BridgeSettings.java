@@ -53,6 +53,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param maxPublishRetries Total attempts before a message is dead-lettered; 0 acts as 1. With -1 attempts are unlimited, and only poison
  *     and undeliverable messages are dead-lettered.
  * @param ackTimeout Acknowledgement timeout in seconds, after which the bridge reconnects. Transfer time of large messages is not counted.
+ * @param hangUpTimeout Seconds for which a message is retried while the remote closes the connection on it, or only its
+ *     batch gets no receipt. It is then dead-lettered ({@code hung_up}). 0 retries for ever.
  * @param maxPublishRate Maximum messages per second that the bridge publishes; 0 for no limit. 0.5 is one message every two seconds.
  * @param topicInterval Minimum interval in milliseconds between messages of one topic. The latest message is sent when the interval ends;
  *     earlier ones are dropped ({@code topic_interval}). 0 for no limit.
@@ -97,6 +99,10 @@ public record BridgeSettings(
         @Live @DefaultValue("${retain}") RetainRule remoteRetain,
         @Live @DefaultValue("-1") @Min(-1) int maxPublishRetries,
         @Name("ack_timeout_s") @DefaultValue("30") @Min(1) Duration ackTimeout,
+
+        @Quiet @Live @Name("hang_up_timeout_s") @DefaultValue("300") @Min(0)
+        Duration hangUpTimeout,
+
         @Live @DefaultValue("0") double maxPublishRate,
 
         @Live @Name("topic_interval_ms") @DefaultValue("0") @Min(0)

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -47,8 +48,7 @@ final class BatchPacker {
     record Packed(long number, List<StreamCursor.Section> sections, byte[] payload, long bytesBefore) {
 
         boolean startsAt(String stream, long position) {
-            return !sections.isEmpty()
-                    && sections.get(0).header.id().equals(stream)
+            return sections.get(0).header.id().equals(stream)
                     && sections.get(0).messages.get(0).offset() == position;
         }
 
@@ -127,7 +127,7 @@ final class BatchPacker {
     }
 
     /** Reads until each partition alone could fill a batch. */
-    void collect() {
+    void collect(Predicate<StreamCursor> parked) {
         long now = nanoTime.getAsLong();
         if (waitingMessages() == 0) {
             waitingSince = now;
@@ -135,7 +135,7 @@ final class BatchPacker {
         long maxHeld = maxHeldWeight();
         for (StreamCursor cursor : cursors()) {
             UnconfirmedMessage unconfirmed = cursor.unconfirmed();
-            if (unconfirmed != null && unconfirmed.isWaiting(now)) {
+            if (parked.test(cursor) || (unconfirmed != null && unconfirmed.isWaiting(now))) {
                 continue;
             }
             if (cursor.collect(
@@ -216,12 +216,6 @@ final class BatchPacker {
                         overdueIn,
                         Math.min(READ_WAIT - (now - collectedAt), Math.max(maxDelay, READ_WAIT) - (now - waitingSince)))
                 : overdueIn;
-    }
-
-    /** A batch without messages. */
-    Packed empty() {
-        number++;
-        return pack(List.of());
     }
 
     /**

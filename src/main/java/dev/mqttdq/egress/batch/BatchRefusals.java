@@ -1,18 +1,23 @@
 package dev.mqttdq.egress.batch;
 
+import dev.mqttdq.egress.retry.HangUp;
+import dev.mqttdq.egress.retry.HangUpPolicy;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out why the remote refuses batches. It cannot see inside one, so the only fault of a message is its size. Batches are halved
- * until one is accepted or holds a single message. That message is poison if the connection closes on it repeatedly, each time after
- * the remote has accepted an empty batch. Belongs to the connector's loop.
+ * until one is accepted or holds a single message. A hang-up on that message parks its partition, under
+ * the {@link HangUpPolicy}. Belongs to the connector's loop.
  */
 final class BatchRefusals {
 
-    private static final int CLOSES_OF_POISON = 3;
     private static final int MAX_PATIENCE = 1_024;
     private static final long UNLIMITED = Integer.MAX_VALUE;
 
+    private final HangUpPolicy policy;
+    private final Map<StreamCursor, HangUp> parked = new LinkedHashMap<>();
     private long maxBytes = UNLIMITED;
 
     /** The size doubles after this many delivered batches. Each failed increase doubles that number. */
@@ -27,9 +32,13 @@ final class BatchRefusals {
 
     private long suspectOffset;
     private int rejections;
-    private int closes;
-    private boolean controlDue;
-    private boolean controlAccepted;
+
+    /** The size of the batch that is resent unchanged after a hang-up; 0 for none. */
+    private int hungUpBytes;
+
+    BatchRefusals(HangUpPolicy policy) {
+        this.policy = policy;
+    }
 
     /** A limit of one byte makes each batch a single message. */
     long maxBytes() {
@@ -38,22 +47,37 @@ final class BatchRefusals {
 
     /** Whether only one batch may be unsettled. */
     boolean isActive() {
-        return failuresInARow > 0;
+        return failuresInARow > 0 || suspect != null;
     }
 
     /** The only partition to send from; null for all. */
     @Nullable
     StreamCursor suspect() {
-        if (suspect != null && suspect.waitingMessages() == 0 && !suspect.feed.isBehind() && !suspect.hasUnsettled()) {
+        if (suspect != null && suspect.isEmpty()) {
             // It has expired, or was replaced or deleted.
             clear();
         }
         return suspect;
     }
 
-    /** Whether the next batch must be an empty one. */
-    boolean isControlDue() {
-        return controlDue && !controlAccepted;
+    /** The partitions whose first message has hung up. */
+    Map<StreamCursor, HangUp> parked() {
+        return parked;
+    }
+
+    boolean isParked(StreamCursor cursor) {
+        return parked.containsKey(cursor) && !cursor.equals(suspect);
+    }
+
+    void park(StreamCursor cursor, HangUp hangUp) {
+        parked.put(cursor, hangUp);
+        clear();
+    }
+
+    /** Sends only the first message of a parked partition, until its result. */
+    void retry(StreamCursor cursor) {
+        suspect = cursor;
+        suspectOffset = -1;
     }
 
     /** The number of this attempt, for the retry policy. Only failures of a single message count against it. */
@@ -82,11 +106,26 @@ final class BatchRefusals {
         }
     }
 
-    void controlAccepted() {
-        controlAccepted = true;
+    /** The broker has acknowledged a batch. */
+    void accepted(BatchPacker.Packed batch, long now) {
+        StreamCursor.Section first = batch.sections().get(0);
+        HangUp ended = parked.remove(first.cursor);
+        if (ended != null) {
+            long offset = first.messages.get(0).offset();
+            policy.retryAccepted(ended, offset, now);
+            if (ended.byRemote() && ended.offset() == offset) {
+                // The size was not the cause.
+                maxBytes = UNLIMITED;
+                patience = 1;
+            }
+        } else if (hungUpBytes > 0 && batch.payload().length >= hungUpBytes * 0.9) {
+            policy.recovered(now);
+        }
+        hungUpBytes = 0;
     }
 
     void rejected(BatchPacker.Packed batch) {
+        parked.remove(batch.sections().get(0).cursor);
         failuresInARow++;
         narrow(batch);
         rejections++;
@@ -98,20 +137,14 @@ final class BatchRefusals {
         narrow(batch);
     }
 
-    /**
-     * The connection ended with this batch as the oldest in flight. Returns whether it is a poison message.
-     *
-     * @param closedByPeer false for a timeout, which is no evidence against a message
-     */
-    boolean interrupted(BatchPacker.Packed batch, boolean closedByPeer) {
-        // A single failure is usually just a network fault.
-        if (failuresInARow++ > 0 && batch.messages() > 0) {
+    /** The connection ended with this batch as the oldest in flight. */
+    void interrupted(BatchPacker.Packed batch, boolean closedByPeer, long now) {
+        // Smaller batches would worsen a rate limit, and a single failure is usually just a network fault.
+        boolean isTransient = closedByPeer && policy.areClosesTransient(now);
+        hungUpBytes = isTransient ? batch.payload().length : 0;
+        if (failuresInARow++ > 0 && !isTransient) {
             narrow(batch);
-            closes = closedByPeer && isSuspect(batch) ? closes + (controlAccepted ? 1 : 0) : 0;
-            controlDue = closedByPeer && isSuspect(batch);
         }
-        controlAccepted = false;
-        return closes >= CLOSES_OF_POISON;
     }
 
     private void narrow(BatchPacker.Packed batch) {
@@ -120,11 +153,10 @@ final class BatchRefusals {
             maxBytes = batch.payload().length / 2;
             deliveredAtSize = 0;
             increased = false;
-        } else if (batch.messages() == 1 && !isSuspect(batch)) {
+        } else if (!isSuspect(batch)) {
             suspect = batch.sections().get(0).cursor;
             suspectOffset = batch.sections().get(0).messages.get(0).offset();
             rejections = 0;
-            closes = 0;
         }
     }
 
@@ -133,8 +165,5 @@ final class BatchRefusals {
         failuresInARow = 0;
         suspect = null;
         rejections = 0;
-        closes = 0;
-        controlDue = false;
-        controlAccepted = false;
     }
 }

@@ -6,6 +6,8 @@ import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.egress.feed.DeliveryProblem;
+import dev.mqttdq.egress.retry.HangUp;
+import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.send.ConnectorState;
 import dev.mqttdq.egress.send.Sender;
@@ -14,12 +16,15 @@ import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -47,7 +52,7 @@ public final class BatchSender extends Sender {
 
     private final String topic;
     private final BatchPacker packer;
-    private final BatchRefusals refusals = new BatchRefusals();
+    private final BatchRefusals refusals = new BatchRefusals(hangUps);
     private final ReceiverConflicts conflicts = new ReceiverConflicts();
     private final BatchSizeSearch sizes;
     private final @Nullable ReceiptWatch receipts;
@@ -57,7 +62,6 @@ public final class BatchSender extends Sender {
 
     private final Deque<BatchDelivery> unsettled = new ArrayDeque<>();
     private long resumeAt;
-    private long settledBatches;
 
     /** The batches up to this number were settled or requeued by the last rewind. */
     private long rewoundAt;
@@ -94,8 +98,14 @@ public final class BatchSender extends Sender {
             pump.runWithin(Duration.ofNanos(resumeAt - now()));
             return;
         }
+        if (!refusals.parked().isEmpty() && refusals.suspect() == null) {
+            StreamCursor due = hangUps.nextRetry(this, refusals.parked(), now());
+            if (due != null) {
+                refusals.retry(due);
+            }
+        }
         for (int sent = 0; sent < MAX_BATCHES_PER_TURN; sent++) {
-            packer.collect();
+            packer.collect(refusals::isParked);
             if (!sendNext(connection)) {
                 return;
             }
@@ -110,7 +120,9 @@ public final class BatchSender extends Sender {
             return false;
         }
         StreamCursor suspect = refusals.suspect();
-        StreamCursor only = suspect == null && receipts != null ? packer.nextAlone(receipts.isProbing()) : suspect;
+        StreamCursor only = suspect == null && receipts != null
+                ? packer.nextAlone(receipts.isProbing() || !unsettled.isEmpty())
+                : suspect;
         long dueIn = only == null ? packer.nanosUntilDue() : only.peek() == null ? Long.MAX_VALUE : 0;
         if (dueIn > 0 || !flow.acquire(now())) {
             pumpAfter(dueIn > 0 ? dueIn : flow.throttledFor(now()));
@@ -118,7 +130,7 @@ public final class BatchSender extends Sender {
         }
         long maxPayload = maxPayload();
         long maxBytes = only == null ? Math.min(maxBytes(), maxPayload) : 1;
-        BatchPacker.Packed batch = refusals.isControlDue() ? packer.empty() : packer.next(maxBytes, maxPayload, only);
+        BatchPacker.Packed batch = packer.next(maxBytes, maxPayload, only);
         if (batch != null) {
             OutboundPublish publish = new OutboundPublish(
                     topic,
@@ -144,6 +156,14 @@ public final class BatchSender extends Sender {
     }
 
     private boolean mayAddBatch() {
+        BatchDelivery oldest = unsettled.peek();
+        if (oldest != null && oldest.batch().sections().get(0).cursor.unconfirmed() != null) {
+            // The response to one more batch shows that the receiver has skipped this one. A full receiver gets the
+            // time to say so first, because a receipt reports only the last gap.
+            return unsettled.size() == 1
+                    && oldest.isAccepted()
+                    && now() - oldest.sent().atNanos() >= settings.ackTimeout().toNanos() / 4;
+        }
         return isRestricted() || (receipts != null && receipts.isProbing())
                 ? isIdle()
                 : unsettled.size() < maxUnsettled;
@@ -177,9 +197,8 @@ public final class BatchSender extends Sender {
     }
 
     void accepted(BatchDelivery delivery) {
-        if (delivery.batch().messages() == 0 && unsettled.remove(delivery)) {
-            refusals.controlAccepted();
-        }
+        hangUps.accepted(delivery.sent().atNanos());
+        refusals.accepted(delivery.batch(), now());
         settleInOrder();
     }
 
@@ -194,7 +213,7 @@ public final class BatchSender extends Sender {
             }
             refusals.delivered(delivery.batch());
             sizes.confirmed(delivery.batch().payload().length, now());
-            settledBatches++;
+
             grow(delivery.batch().payload().length);
             outcomes().clearRejection();
             progressed();
@@ -213,9 +232,7 @@ public final class BatchSender extends Sender {
 
     private boolean isDelivered(BatchDelivery delivery) {
         List<StreamCursor.Section> sections = delivery.batch().sections();
-        return receipts == null
-                ? delivery.isAccepted()
-                : !sections.isEmpty() && sections.stream().allMatch(StreamCursor.Section::isConfirmed);
+        return receipts == null ? delivery.isAccepted() : sections.stream().allMatch(StreamCursor.Section::isConfirmed);
     }
 
     /** @param deadLetter the reason if the retry policy gives up, which it may only do for a single message */
@@ -251,17 +268,46 @@ public final class BatchSender extends Sender {
     }
 
     @Override
-    public void requeue(PublishFailure failure) {
-        RemoteException reason = failure.cause();
+    public boolean interrupt(RemoteException reason, boolean proven) {
         BatchDelivery oldest = oldestInflight();
-        boolean evidence = !reason.isOwnReconnect() && !reason.isBrokerFault();
-        if (evidence
-                && oldest != null
+        Disconnect facts = reason.disconnect();
+        boolean parked = false;
+        if (oldest != null
                 && unsettled.contains(oldest)
-                && refusals.interrupted(oldest.batch(), reason.isHangUp())) {
-            drop(oldest, DropReason.HUNG_UP, String.valueOf(reason.getMessage()));
+                && !reason.isOwnReconnect()
+                && !reason.isBrokerFault()
+                && (facts == null || facts.ownPublishes() > 0)) {
+            parked = unsettled.size() == 1 && oldest.batch().messages() == 1 && wasAlone(reason);
+            if (parked) {
+                park(oldest, reason);
+            } else {
+                refusals.interrupted(oldest.batch(), reason.isHangUp(), now());
+            }
         }
-        super.requeue(failure);
+        requeue(new PublishFailure(PublishFailure.Kind.INTERRUPTED, reason));
+        return parked;
+    }
+
+    private void park(BatchDelivery single, RemoteException reason) {
+        StreamCursor.Section section = single.batch().sections().get(0);
+        // Any other defect is that of all batches.
+        boolean proven = reason.code() == ReasonCodes.PACKET_TOO_LARGE;
+        HangUpPolicy.Decision decision = hungUp(new HangUpPolicy.Attempt(
+                section.messages.get(0).offset(),
+                single.publish(),
+                refusals.parked().get(section.cursor),
+                reason,
+                proven));
+        refusals.park(section.cursor, decision.hangUp());
+        if (decision.kind() == PublishFailure.Kind.POISON) {
+            drop(single, DropReason.HUNG_UP, String.valueOf(reason.getMessage()));
+        }
+    }
+
+    @Override
+    protected Collection<HangUp> parkedHangUps() {
+        refusals.parked().keySet().removeIf(cursor -> cursor.isEmpty() && cursor.feed.isExhausted());
+        return refusals.parked().values();
     }
 
     @Override
@@ -288,11 +334,16 @@ public final class BatchSender extends Sender {
         // A report about a batch that was already requeued must not cause another resend.
         List<BatchHeader.Section> unstored =
                 receipt.streams().stream().flatMap(this::gapsInUnsettled).toList();
-        if (!unstored.isEmpty()) {
+        // A section that names no predecessor cannot lack one, so the receiver has no room for it.
+        boolean full = unstored.stream().anyMatch(section -> section.after() == null);
+        if (!full && hasSkippedOldest(unstored)) {
+            oldestSkipped(watch);
+        } else if (!unstored.isEmpty()) {
             maxUnsettled = 1;
             outcomes().countRetries(Reason.OTHER, inflightMessages());
-            // A section that names no predecessor cannot lack one, so the receiver has no room for it.
-            boolean full = unstored.stream().anyMatch(section -> section.after() == null);
+            packer.cursors().stream()
+                    .filter(cursor -> unstored.stream().anyMatch(section -> cursor.isAt(section.id())))
+                    .forEach(StreamCursor::clearUnconfirmed);
             if (full
                     || unsettled.element().batch().sections().stream()
                             .anyMatch(StreamCursor.Section::isConfirmedInPart)) {
@@ -304,6 +355,32 @@ public final class BatchSender extends Sender {
             // predecessor.
             resendAfter(Duration.ZERO);
         }
+    }
+
+    /** Whether the oldest batch has one message, and the receiver has responded only to what followed it. */
+    private boolean hasSkippedOldest(List<BatchHeader.Section> unstored) {
+        BatchDelivery oldest = unsettled.peek();
+        if (oldest == null || oldest.batch().messages() > 1) {
+            return false;
+        }
+        StreamCursor.Section single = oldest.batch().sections().get(0);
+        return !unstored.contains(single.header)
+                && (unstored.stream().anyMatch(section -> single.cursor.isAt(section.id()))
+                        || (single.cursor.unconfirmed() != null && isDelivered(unsettled.getLast())));
+    }
+
+    private void oldestSkipped(ReceiptWatch watch) {
+        BatchDelivery oldest = unsettled.element();
+        StreamCursor.Section single = oldest.batch().sections().get(0);
+        UnconfirmedMessage message = single.cursor.missed(single, oldest.batch().payload().length);
+        outcomes().countRetries(Reason.OTHER, inflightMessages());
+        if (message.skipped(settings.hangUpTimeout(), watch.resends(), now())) {
+            drop(oldest, DropReason.HUNG_UP, watch.singledOut(message).text());
+            single.cursor.clearUnconfirmed();
+        }
+        maxUnsettled = 1;
+        watch.reset();
+        resendAfter(Duration.ZERO);
     }
 
     private void receiverResponded(ReceiptWatch watch) {
@@ -372,7 +449,7 @@ public final class BatchSender extends Sender {
             receiptTimedOut(oldest.batch(), receipts);
         } else if (oldest == null && packer.waitingMessages() == 0 && feeds.isExhausted()) {
             receipts.reset();
-            packer.cursors().forEach(StreamCursor::emptied);
+            packer.cursors().forEach(StreamCursor::clearUnconfirmed);
         } else if (unconfirmed().findAny().isPresent()) {
             // Its back-off may have ended.
             pump.runSoon();
@@ -386,9 +463,7 @@ public final class BatchSender extends Sender {
         maxUnsettled = 1;
         if (batch.messages() == 1) {
             StreamCursor.Section single = batch.sections().get(0);
-            single.cursor
-                    .timedOut(single, batch.payload().length, settledBatches)
-                    .timedOut(settledBatches, resumeAt, watch.resends());
+            single.cursor.missed(single, batch.payload().length).timedOut(resumeAt, watch.resends());
         }
         sizes.timedOut(batch.payload().length, batch.messages(), now());
     }

@@ -138,16 +138,16 @@ final class StreamCursor {
         return unconfirmed;
     }
 
-    /** No message is left to confirm. */
-    void emptied() {
+    /** No message is left to confirm, or the receiver has given a reason. */
+    void clearUnconfirmed() {
         unconfirmed = null;
     }
 
     /** A batch with only this section's one message got no receipt. */
-    UnconfirmedMessage timedOut(Section single, int batchBytes, long confirmedBatches) {
+    UnconfirmedMessage missed(Section single, int batchBytes) {
         long offset = single.messages.get(0).offset();
         if (unconfirmed == null || unconfirmed.offset() != offset) {
-            unconfirmed = new UnconfirmedMessage(offset, batchBytes, confirmedBatches);
+            unconfirmed = new UnconfirmedMessage(offset, batchBytes);
         }
         return unconfirmed;
     }
@@ -241,8 +241,8 @@ final class StreamCursor {
         unsettledWeight -= section.weight();
     }
 
-    boolean hasUnsettled() {
-        return unsettledSections > 0;
+    boolean isEmpty() {
+        return waiting.isEmpty() && unsettledSections == 0 && !feed.isBehind();
     }
 
     boolean isAt(String id) {

@@ -4,26 +4,27 @@ import dev.mqttdq.loop.BackOff;
 import java.time.Duration;
 
 /**
- * The first message of a partition, after a batch with nothing else got no receipt. It is resent alone and with its own back-off, which
- * the receipts for other partitions do not reset. Silence is no proof against a message, so it never becomes a dead letter. Belongs to
- * the connector's loop.
+ * The first message of a partition, after a batch with nothing else got no receipt. It is resent alone and with its own
+ * back-off, which the receipts for other partitions do not reset. Silence is no proof against a message, so its timeout
+ * runs only while the receiver responds to later batches. Belongs to the connector's loop.
  */
 final class UnconfirmedMessage {
+    private static final int MIN_ATTEMPTS = 3;
 
     private final long offset;
     private final int batchBytes;
-    private long confirmedBefore;
 
-    /** Its timeouts between which the receiver confirmed other batches. */
-    private int strikes;
+    /** The consecutive attempts after which the receiver responded to a later batch. */
+    private int skips;
 
-    private long resumeAt;
+    private long firstSkipNanos;
+    private int attempts;
+    private boolean singledOut;
+    private long resumeAtNanos;
 
-    /** @param confirmed the number of batches confirmed so far, here and below */
-    UnconfirmedMessage(long offset, int batchBytes, long confirmed) {
+    UnconfirmedMessage(long offset, int batchBytes) {
         this.offset = offset;
         this.batchBytes = batchBytes;
-        confirmedBefore = confirmed;
     }
 
     long offset() {
@@ -34,25 +35,39 @@ final class UnconfirmedMessage {
         return batchBytes;
     }
 
-    /** @param othersResumeAt when the sender's own back-off ends; the other partitions go first */
-    void timedOut(long confirmed, long othersResumeAt, BackOff delays) {
-        strikes += confirmed > confirmedBefore ? 1 : 0;
-        confirmedBefore = confirmed;
-        Duration delay = delays.after(strikes + 1);
-        resumeAt = othersResumeAt + delay.toNanos();
+    /** @param othersResumeAtNanos when the sender's own back-off ends; the other partitions go first */
+    void timedOut(long othersResumeAtNanos, BackOff delays) {
+        skips = 0;
+        resumeAtNanos =
+                othersResumeAtNanos + delays.after(singledOut ? ++attempts : 1).toNanos();
+    }
+
+    /** The receiver has responded to a later batch, but not to this one. Returns whether the timeout has expired. */
+    boolean skipped(Duration timeout, BackOff delays, long nowNanos) {
+        if (skips++ == 0) {
+            firstSkipNanos = nowNanos;
+        }
+        singledOut = true;
+        // It is probably large, so the delay quadruples.
+        long delay = delays.after(2 * attempts++ + 1).toNanos();
+        long remaining = firstSkipNanos + timeout.toNanos() - nowNanos;
+        resumeAtNanos = nowNanos + (remaining > 0 ? Math.min(delay, remaining) : delay);
+        return !timeout.isZero() && remaining <= 0 && skips >= MIN_ATTEMPTS;
     }
 
     /** The receiver has responded, so only this message's own back-off still applies. */
     void receiverResponded(long nowNanos) {
-        resumeAt = strikes == 0 ? nowNanos : resumeAt;
+        if (!singledOut) {
+            resumeAtNanos = nowNanos;
+        }
     }
 
     boolean isWaiting(long nowNanos) {
-        return nowNanos - resumeAt < 0;
+        return nowNanos - resumeAtNanos < 0;
     }
 
     /** Whether the receiver works, but not for this message. */
     boolean isSingledOut() {
-        return strikes > 0;
+        return singledOut;
     }
 }

@@ -1,7 +1,7 @@
 package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.egress.flow.RemoteQuota;
+import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.BridgeMessage;
@@ -12,15 +12,10 @@ import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Instant;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.MessageChannel;
 
-/**
- * The objects that the connectors of one bridge share.
- *
- * @param lastAccepted when the most recent acknowledged message was sent
- */
+/** The objects that the connectors of one bridge share. */
 public record ConnectorContext(
         ClientRuntime runtime,
         MessageChannel outbound,
@@ -28,8 +23,7 @@ public record ConnectorContext(
         ConnectionLog connections,
         RepeatedWarning drops,
         RepeatedWarning refusals,
-        AtomicLong lastAccepted,
-        RemoteQuota quota) {
+        HangUpPolicy hangUps) {
 
     /** When a message first reached the bridge, by the system clock. */
     public long arrivalMillis(StoredMessage stored) {

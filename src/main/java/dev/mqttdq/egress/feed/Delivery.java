@@ -60,6 +60,10 @@ public final class Delivery extends Transmission {
         interruptedBefore = failures.interrupted();
     }
 
+    public PartitionFeed feed() {
+        return feed;
+    }
+
     public StoredMessage message() {
         return message;
     }

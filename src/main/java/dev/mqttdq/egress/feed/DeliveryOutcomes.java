@@ -10,7 +10,6 @@ import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,13 +21,12 @@ public final class DeliveryOutcomes {
 
     private final String bridge;
     private final ConnectorContext context;
-    private final Consumer<StoredMessage> dropped;
+
     private @Nullable DeliveryProblem rejection;
 
-    public DeliveryOutcomes(String bridge, ConnectorContext context, Consumer<StoredMessage> dropped) {
+    public DeliveryOutcomes(String bridge, ConnectorContext context) {
         this.bridge = bridge;
         this.context = context;
-        this.dropped = dropped;
     }
 
     /** Describes a message that the remote keeps rejecting; null if there is none. */
@@ -81,7 +79,7 @@ public final class DeliveryOutcomes {
         if (attempts > 0) {
             rejection = null;
         }
-        dropped.accept(stored);
+
         BridgeMessage message = stored.message();
         if (reason == DropReason.EXPIRED || reason == DropReason.TOO_OLD) {
             feed.settle(stored, Settlement.dropped(reason));

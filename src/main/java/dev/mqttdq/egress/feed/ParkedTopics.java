@@ -6,6 +6,7 @@ import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
 import dev.mqttdq.egress.flow.TopicIntervals;
 import dev.mqttdq.egress.retry.AttemptHistory;
+import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
@@ -18,6 +19,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +63,9 @@ final class ParkedTopics {
     /** Topics that resume as soon as there is memory for their messages. */
     private final Set<Parked> due = new LinkedHashSet<>();
 
+    /** Topics that have hung up, and resume only when their key is run. */
+    private final Map<Runnable, HangUp> awaitingTurn = new LinkedHashMap<>();
+
     /** Topics that have only deferred messages left. */
     private final Set<Parked> recallable = new LinkedHashSet<>();
 
@@ -99,6 +104,23 @@ final class ParkedTopics {
 
     int size() {
         return parkedCount + fetched;
+    }
+
+    boolean contains(String topic) {
+        return parked.containsKey(topic);
+    }
+
+    Map<Runnable, HangUp> awaitingTurn() {
+        return awaitingTurn;
+    }
+
+    /** The topic's next message needs a new turn. */
+    void endTurn(String topic) {
+        Parked blocked = parked.get(topic);
+        if (blocked != null) {
+            blocked.hasTurn = false;
+            blocked.endRound();
+        }
     }
 
     boolean hasReady() {
@@ -144,10 +166,11 @@ final class ParkedTopics {
         }
         long nanos = Math.max(attempts.untilRetry(message.offset(), loop.nanoTime()), untilInterval(topic));
         nanos = Math.max(nanos, untilRetainable(message));
-        if (nanos > 0) {
-            park(message, Duration.ofNanos(nanos));
+        boolean waits = nanos > 0 || attempts.hangUps().containsKey(topic);
+        if (waits) {
+            park(message, Duration.ofNanos(Math.max(0, nanos)));
         }
-        return nanos > 0;
+        return waits;
     }
 
     private void noteIfReplayed(StoredMessage message) {
@@ -248,6 +271,7 @@ final class ParkedTopics {
         ready.clear();
         parked.clear();
         due.clear();
+        awaitingTurn.clear();
         replayed.clear();
         recallable.clear();
         parkedCount = 0;
@@ -272,6 +296,8 @@ final class ParkedTopics {
         /** All messages of the topic from this offset on are deferred. */
         private long deferredFrom = NOT_DEFERRED;
 
+        private final Runnable turn = this::takeTurn;
+        private boolean hasTurn;
         private int round;
         private int batch = 1;
 
@@ -363,7 +389,7 @@ final class ParkedTopics {
 
         /** A message of this topic has left the queue, so the following ones may be sent in batches. */
         void removed(long offset) {
-            if (inRound.remove(offset) != null) {
+            if (inRound.remove(offset) != null && !attempts.hangUps().containsKey(topic)) {
                 batch = RESUMED_BATCH;
             }
             resume();
@@ -376,16 +402,25 @@ final class ParkedTopics {
             }
             keepLast();
             long nanos = untilInterval(topic);
+            HangUp hangUp = attempts.hangUps().get(topic);
             if (waiting.isEmpty() && deferredFrom != NOT_DEFERRED) {
                 recallable.add(this);
             } else if (waiting.isEmpty()) {
                 parked.remove(topic);
             } else if (nanos > 0) {
                 delay(Duration.ofNanos(nanos));
+            } else if (hangUp != null && !hasTurn) {
+                awaitingTurn.put(turn, hangUp);
             } else {
                 due.add(this);
                 fetchDue();
             }
+        }
+
+        private void takeTurn() {
+            awaitingTurn.remove(turn);
+            hasTurn = true;
+            resume();
         }
 
         void fetch() {

@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
 import dev.mqttdq.egress.retry.AttemptHistory;
+import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.store.PartitionQueue;
@@ -13,6 +14,7 @@ import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -33,7 +35,7 @@ import org.springframework.util.Assert;
  */
 public final class PartitionFeed {
 
-    /** Reading stops while this many messages are parked or skipped. Deferred messages do not count. */
+    /** Reading stops while this many messages are parked. Deferred messages do not count. */
     private static final int MAX_HELD_BACK = 50_000;
 
     /** Reading also stops when delivered and deferred messages have alternated this often. */
@@ -54,7 +56,9 @@ public final class PartitionFeed {
     /** The weight of each message whose dead letter is being written, by offset. These survive a rewind. */
     private final Map<Long, Integer> deadLettering = new HashMap<>();
 
-    private int skipped;
+    /** The last message that has left the read-ahead since the rewind. */
+    private long lastOffset = -1;
+
     private boolean polling;
     private boolean recalling;
     private int generation;
@@ -71,24 +75,24 @@ public final class PartitionFeed {
 
     /** Messages read but not sent. */
     int backlog() {
-        return readAhead.size() + parked.size() + skipped;
+        return readAhead.size() + parked.size();
     }
 
     /** Whether any message waits for the remote rather than for its topic interval. */
     public boolean isBehind() {
-        return hasNext() || skipped > 0 || parked.isBehind() || queue.snapshot().buffered() > 0;
+        return hasNext() || parked.isBehind() || queue.snapshot().buffered() > 0;
     }
 
-    /** Whether every message within reach is parked or skipped. */
-    boolean isExhausted() {
+    /** Whether every message within reach is parked. */
+    public boolean isExhausted() {
         PartitionSnapshot stored = queue.snapshot();
-        long heldBack = parked.waiting() + skipped + stored.deferred();
+        long heldBack = parked.waiting() + stored.deferred();
         return !hasNext() && !parked.needsRecall() && (isFull() || stored.buffered() + stored.dispatched() <= heldBack);
     }
 
     private boolean isFull() {
         PartitionSnapshot stored = queue.snapshot();
-        return parked.waiting() + skipped >= MAX_HELD_BACK || (stored.deferred() > 0 && stored.gaps() >= MAX_GAPS);
+        return parked.waiting() >= MAX_HELD_BACK || (stored.deferred() > 0 && stored.gaps() >= MAX_GAPS);
     }
 
     /** Applies a changed {@code topic_interval_ms}. */
@@ -154,22 +158,43 @@ public final class PartitionFeed {
         return message.message().weight();
     }
 
-    /** The next message that may be sent, or null. The caller must send, skip or settle it. */
+    /** The next message that may be sent, or null. The caller must send or settle it. */
     public @Nullable StoredMessage next() {
         StoredMessage message = parked.poll();
         if (message == null) {
             while ((message = readAhead.poll()) != null && parked.parkIfBlocked(message)) {
                 attempts.clearSuspect(message.offset());
             }
+            if (message != null) {
+                lastOffset = message.offset();
+            }
         }
         return message;
     }
 
-    /** Leaves a message on disk until the next {@link #rewind}. */
-    public void skip(StoredMessage message) {
-        skipped++;
-        memory.release(weight(message));
-        attempts.clearSuspect(message.offset());
+    /** Null unless the message's topic has hung up, and the remote has not responded to it since. */
+    public @Nullable HangUp hangUp(StoredMessage message) {
+        return attempts.hangUps().get(message.message().topic());
+    }
+
+    /** Call it before the message's delivery completes. */
+    public void hungUp(StoredMessage message, HangUp hangUp) {
+        attempts.hangUps().put(message.message().topic(), hangUp);
+        parked.endTurn(message.message().topic());
+    }
+
+    /** The remote has responded to the message. Returns the hang-up that this ends, or null. */
+    public @Nullable HangUp responded(StoredMessage message) {
+        return attempts.hangUps().remove(message.message().topic());
+    }
+
+    public Collection<HangUp> hangUps() {
+        return attempts.hangUps().values();
+    }
+
+    /** The parked topics that wait for the {@code HangUpPolicy}. Running a key resumes its topic. */
+    public Map<Runnable, HangUp> awaitingTurn() {
+        return parked.awaitingTurn();
     }
 
     AttemptHistory.Failures failures(StoredMessage message) {
@@ -185,11 +210,16 @@ public final class PartitionFeed {
         return attempts.hasSuspects();
     }
 
-    /** Forgets suspects that the store has dropped in the meantime. */
-    public void clearSuspectsIfExhausted() {
-        if (inflight.isEmpty() && isExhausted()) {
+    /** Forgets the suspects and hang-ups whose messages have left the store in the meantime. */
+    public void forgetDropped() {
+        boolean exhausted = inflight.isEmpty() && isExhausted();
+        if (exhausted) {
             attempts.clearSuspects();
         }
+        attempts.hangUps()
+                .entrySet()
+                .removeIf(entry -> !parked.contains(entry.getKey())
+                        && (exhausted || lastOffset > entry.getValue().offset()));
     }
 
     public void sent(Delivery delivery) {
@@ -245,15 +275,22 @@ public final class PartitionFeed {
 
     /** Retries a rejected message after a delay, ahead of the later messages of its topic. */
     void retryLater(StoredMessage message, Duration delay) {
-        inflight.remove(message.offset());
         recordFailure(message, failures(message).afterRejection(loop.nanoTime() + delay.toNanos()));
+        park(message, delay);
+    }
+
+    private void park(StoredMessage message, Duration delay) {
+        inflight.remove(message.offset());
         attempts.clearSuspect(message.offset());
         parked.park(message, delay);
     }
 
-    /** The connection closed while the message was in flight. It is read again after the next {@link #rewind}. */
+    /** The connection closed while the message was in flight. Unless it has hung up, a {@link #rewind} must follow. */
     void interrupted(StoredMessage message, boolean countsAsAttempt) {
         recordFailure(message, failures(message).afterInterruption(countsAsAttempt));
+        if (hangUp(message) != null) {
+            park(message, Duration.ZERO);
+        }
     }
 
     private void recordFailure(StoredMessage message, AttemptHistory.Failures failures) {
@@ -268,7 +305,7 @@ public final class PartitionFeed {
         attempts.rewound();
         inflight.clear();
         readAhead.clear();
-        skipped = 0;
+        lastOffset = -1;
         polling = false;
         recalling = false;
         deadLettering.values().forEach(memory::add);

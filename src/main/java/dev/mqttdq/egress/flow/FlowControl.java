@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.flow;
 
+import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.loop.RateLimit;
 import java.time.Duration;
 
@@ -13,17 +14,17 @@ public final class FlowControl {
 
     private final InflightWindow window;
     private final LinkShare link;
-    private final RemoteQuota quota;
+    private final HangUpPolicy hangUps;
 
     private RateLimit bridgeRate;
     private long throttledUntil;
     private Bottleneck bottleneck = Bottleneck.NONE;
     private long bottleneckAt;
 
-    public FlowControl(InflightWindow window, LinkShare link, RemoteQuota quota, RateLimit bridgeRate, long now) {
+    public FlowControl(InflightWindow window, LinkShare link, HangUpPolicy hangUps, RateLimit bridgeRate, long now) {
         this.window = window;
         this.link = link;
-        this.quota = quota;
+        this.hangUps = hangUps;
         this.bridgeRate = bridgeRate;
         throttledUntil = now;
     }
@@ -38,7 +39,7 @@ public final class FlowControl {
 
     /** Takes the rate permit for a message that is ready, or else sets {@link #throttledFor}. */
     public boolean acquire(long now) {
-        long wait = link.hasCredit() ? quota.acquire(now) : CREDIT_CHECK;
+        long wait = link.hasCredit() ? Math.max(0, hangUps.pauseNanos(now)) : CREDIT_CHECK;
         wait = wait == 0 ? bridgeRate.acquire(now).toNanos() : wait;
         throttledUntil = now + wait;
         return wait == 0;

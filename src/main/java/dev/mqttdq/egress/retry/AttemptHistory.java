@@ -1,7 +1,9 @@
 package dev.mqttdq.egress.retry;
 
 import dev.mqttdq.store.StoredMessage;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -18,6 +20,10 @@ public final class AttemptHistory {
 
     private final TreeMap<Long, Failures> byOffset = new TreeMap<>();
     private final TreeSet<Long> suspects = new TreeSet<>();
+
+    /** By topic, because the message that follows or replaces a failing one is likely to fail too. */
+    private final Map<String, HangUp> hangUps = new LinkedHashMap<>();
+
     private long readUpTo;
 
     /**
@@ -50,6 +56,11 @@ public final class AttemptHistory {
 
     public void put(long offset, Failures failures) {
         byOffset.put(offset, failures);
+    }
+
+    /** A live view. A topic stays in it until the remote responds to one of its messages, or it has none left. */
+    public Map<String, HangUp> hangUps() {
+        return hangUps;
     }
 
     public void suspect(long offset) {

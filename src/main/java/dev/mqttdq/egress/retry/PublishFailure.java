@@ -15,7 +15,7 @@ public record PublishFailure(Kind kind, RemoteException cause) {
         INTERRUPTED,
         /** The connection closed while only this message was in flight. */
         INTERRUPTED_ALONE,
-        /** The poison search identified this message. */
+        /** The remote has named its defect, or its {@code hang_up_timeout_s} has expired. */
         POISON
     }
 

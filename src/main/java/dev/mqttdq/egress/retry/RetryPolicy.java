@@ -1,6 +1,7 @@
 package dev.mqttdq.egress.retry;
 
 import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -13,15 +14,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record RetryPolicy(int maxAttempts, BackOff delays) {
 
-    /** Some brokers enforce a size limit that they do not announce. */
-    private static final int PACKET_TOO_LARGE = 0x95;
-
     /** Returns the reason to dead-letter the message, or null to retry it. */
     @Nullable
     DropReason deadLetterReason(PublishFailure failure, int attempt) {
         DropReason exhausted = maxAttempts >= 0 && attempt >= maxAttempts ? DropReason.RETRIES_EXHAUSTED : null;
         return switch (failure.kind()) {
-            case REJECTED -> failure.cause().code() == PACKET_TOO_LARGE ? DropReason.PACKET_TOO_LARGE : exhausted;
+            case REJECTED ->
+                failure.cause().code() == ReasonCodes.PACKET_TOO_LARGE ? DropReason.PACKET_TOO_LARGE : exhausted;
             case INTERRUPTED -> null;
             case INTERRUPTED_ALONE -> exhausted;
             case POISON -> DropReason.HUNG_UP;

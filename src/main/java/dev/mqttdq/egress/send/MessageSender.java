@@ -2,48 +2,68 @@ package dev.mqttdq.egress.send;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.feed.Delivery;
+import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
-import dev.mqttdq.egress.poison.PoisonIsolation;
+import dev.mqttdq.egress.retry.HangUp;
+import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.mqtt.PublishExchange;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.ReasonCodes;
+import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends each message as a packet of its own, within the limits of {@link PoisonIsolation}. */
+/**
+ * Sends each message as a packet of its own. Messages that were in flight together at a close are sent one at a time. One
+ * that was alone parks its topic, and is retried alone when the {@link HangUpPolicy} allows it.
+ */
 public final class MessageSender extends Sender implements Delivery.Owner {
 
     private static final Logger log = LoggerFactory.getLogger(MessageSender.class);
 
-    private static final Duration SEARCH_CHECK = Duration.ofMillis(50);
+    private static final long TURN_CHECK_NANOS = Duration.ofMillis(250).toNanos();
 
-    private final PoisonIsolation isolation;
+    /** A short restriction follows many an ordinary disconnect. */
+    private static final long RESTRICTION_VISIBLE_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private static final DeliveryProblem RESTRICTED = new DeliveryProblem(
+            DeliveryProblem.Cause.POISON_SUSPECTED,
+            "the connection has closed with messages in flight, so they are sent one at a time to find out whether one is the cause");
+
     private boolean downgradeLogged;
 
-    /** Whether a copy from {@link PoisonIsolation#borrowedControl} awaits its acknowledgement. */
-    private boolean controlInFlight;
+    /** The retry of a parked topic. Nothing follows it until its result. */
+    private @Nullable Delivery retry;
 
-    private long controlSentAt;
+    /** Whether this sender's only message was in flight among those of other users at the last close. */
+    private boolean interruptedAmongOthers;
+
+    private boolean connected;
+    private long nextTurnCheckNanos;
 
     public MessageSender(Parts parts, BridgeSettings settings, RateLimit bridgeRate) {
         super(parts, settings, bridgeRate);
-        isolation = parts.isolation();
+        nextTurnCheckNanos = now();
     }
 
     @Override
     public void connected(Connack limits, boolean moved) {
         super.connected(limits, moved);
         downgradeLogged &= moved;
-        controlInFlight = false;
+        connected = true;
     }
 
     @Override
@@ -73,7 +93,7 @@ public final class MessageSender extends Sender implements Delivery.Owner {
 
     @Override
     public boolean isRestricted() {
-        return isolation.isActive();
+        return retry != null || feeds.any(PartitionFeed::hasSuspects);
     }
 
     @Override
@@ -96,70 +116,102 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     @Override
     protected void fill(PublishingConnection connection, ConnectorState state, boolean publishing) {
         if (publishing) {
-            if (isolation.isSearching()) {
-                search(connection);
-            }
-            if (!awaitsControl()) {
-                fillWindow(connection);
-            }
+            resumeParkedTopic();
+            fillWindow(connection);
         }
         if (window.awaitsOnlyConfirmation() && isBlockedByQos0(state)) {
             connection.confirmQos0();
         }
     }
 
-    private void search(PublishingConnection connection) {
-        if (flow.throttledFor(now()) > 0) {
-            isolation.throttled(now());
+    private void resumeParkedTopic() {
+        if (now() - nextTurnCheckNanos < 0) {
+            return;
         }
-        if (isIdle() && !awaitsControl()) {
-            StoredMessage copy = isolation.borrowedControl();
-            if (copy != null && outgoing(copy, connection) instanceof Outgoing.Send send) {
-                sendControl(connection, send.publish());
-            } else {
-                isolation.advance(now());
-            }
+        nextTurnCheckNanos = now() + TURN_CHECK_NANOS;
+        Map<Runnable, HangUp> parked = new LinkedHashMap<>();
+        // A turn that cannot be used now would add to a later one.
+        if (!isRestricted() && hangUps.pauseNanos(now()) <= 0) {
+            feeds.forEach(feed -> parked.putAll(feed.awaitingTurn()));
         }
-        pump.runWithin(SEARCH_CHECK);
+        Runnable resume = hangUps.nextRetry(this, parked, now());
+        if (resume != null) {
+            resume.run();
+        }
     }
 
-    /** The message stays in its partition, and is sent again in its turn. */
-    private void sendControl(PublishingConnection connection, OutboundPublish publish) {
-        long sentAt = now();
-        controlInFlight = true;
-        controlSentAt = sentAt;
-        connection.publish(publish, new PublishExchange(() -> {}), true, rejection -> {
-            controlInFlight = false;
-            if (rejection == null) {
-                responded(publish, sentAt);
-                isolation.controlAccepted(sentAt);
-            }
-        });
-        connection.confirmQos0();
+    @Override
+    protected Collection<HangUp> parkedHangUps() {
+        feeds.forEach(PartitionFeed::forgetDropped);
+        return feeds.all().stream().flatMap(feed -> feed.hangUps().stream()).toList();
     }
 
-    private boolean awaitsControl() {
-        return controlInFlight && now() - controlSentAt < settings.ackTimeout().toNanos();
+    @Override
+    public @Nullable DeliveryProblem closeProblem() {
+        DeliveryProblem problem = super.closeProblem();
+        return problem == null
+                        && connected
+                        && feeds.any(PartitionFeed::hasSuspects)
+                        && nanosSinceConnected() >= RESTRICTION_VISIBLE_NANOS
+                ? RESTRICTED
+                : problem;
+    }
+
+    @Override
+    public boolean interrupt(RemoteException reason, boolean proven) {
+        connected = false;
+        List<Delivery> inflight = inflight();
+        if (wasAlone(reason)) {
+            park(inflight.get(0), reason);
+            return true;
+        }
+        Disconnect facts = reason.disconnect();
+        if (!reason.isOwnReconnect() && !reason.isBrokerFault() && (facts == null || facts.ownPublishes() > 0)) {
+            interruptedAmongOthers |= inflight.size() == 1;
+            if (!proven || inflight.stream().anyMatch(Delivery::wasInterruptedBefore)) {
+                feeds.forEach(PartitionFeed::suspectInflight);
+            }
+        }
+        requeue(new PublishFailure(PublishFailure.Kind.INTERRUPTED, reason));
+        return false;
+    }
+
+    /** As after a rejection, the partitions are not rewound: each retry would read the parked backlog again. */
+    private void park(Delivery alone, RemoteException reason) {
+        StoredMessage message = alone.message();
+        HangUpPolicy.Decision decision = hungUp(new HangUpPolicy.Attempt(
+                message.offset(),
+                alone.publish(),
+                alone.feed().hangUp(message),
+                reason,
+                ReasonCodes.namesDefect(reason.code())));
+        alone.feed().hungUp(message, decision.hangUp());
+        alone.complete(new PublishFailure(decision.kind(), reason));
     }
 
     /** Whether sending cannot continue before the written QoS 0 messages are settled. */
     private boolean isBlockedByQos0(ConnectorState state) {
-        return !state.isPublishing() || isolation.isActive() || feeds.any(PartitionFeed::awaitsSettlement);
+        return !state.isPublishing() || isRestricted() || feeds.any(PartitionFeed::awaitsSettlement);
     }
 
     private void fillWindow(PublishingConnection connection) {
         long now = now();
-        boolean onlySuspects = isolation.hasSuspects() && !isolation.isSearching();
-        int limit = isolation.window(now);
+        boolean onlySuspects = feeds.any(PartitionFeed::hasSuspects);
+        int limit = onlySuspects ? 1 : Integer.MAX_VALUE;
         List<Delivery> deliveries = new ArrayList<>();
         int emptyFeeds = 0;
-        while (window.size() < limit && flow.hasRoom(now) && emptyFeeds < feeds.size()) {
+        while (retry == null && window.size() < limit && flow.hasRoom(now) && emptyFeeds < feeds.size()) {
             PartitionFeed feed = feeds.nextInTurn();
             boolean eligible = !onlySuspects || feed.hasSuspects();
             emptyFeeds = eligible && takeNext(feed, connection, deliveries, now) ? 0 : emptyFeeds + 1;
         }
+        Delivery begunRetry = retry != null && deliveries.remove(retry) ? retry : null;
         if (!deliveries.isEmpty()) {
-            transmit(connection, limit == 1 && isolation.needsWholeConnection(), deliveries);
+            // Stopping a whole shared connection for a round trip is reserved for messages that have failed twice.
+            transmit(connection, onlySuspects && interruptedAmongOthers, deliveries);
+        }
+        if (begunRetry != null) {
+            transmit(connection, true, List.of(begunRetry));
         }
         if (flow.throttledFor(now) > 0) {
             pump.runWithin(Duration.ofNanos(flow.throttledFor(now)));
@@ -170,7 +222,7 @@ public final class MessageSender extends Sender implements Delivery.Owner {
 
     /** Returns whether the feed had a message, sent or not. */
     private boolean takeNext(PartitionFeed feed, PublishingConnection connection, List<Delivery> deliveries, long now) {
-        StoredMessage stored = feed.hasNext() && flow.acquire(now) ? isolation.nextAdmitted(feed) : null;
+        StoredMessage stored = feed.hasNext() && flow.acquire(now) ? feed.next() : null;
         if (stored == null) {
             return false;
         }
@@ -194,6 +246,9 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     public Delivery begin(PartitionFeed feed, StoredMessage message, OutboundPublish publish) {
         Delivery delivery = new Delivery(this, feed, message, publish, reserve(publish));
         feed.sent(delivery);
+        if (feed.hangUp(message) != null) {
+            retry = delivery;
+        }
         return delivery;
     }
 
@@ -227,13 +282,22 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     @Override
     public void completed(Delivery delivery, @Nullable PublishFailure failure) {
         window.remove(delivery.publish(), delivery.isWrittenQos0());
+        if (delivery.equals(retry)) {
+            retry = null;
+            nextTurnCheckNanos = now();
+        }
         if (failure == null) {
             progressed();
+            hangUps.accepted(delivery.sentAtNanos());
         }
         delivery.leaveLink(isResponse(failure));
         if (isResponse(failure)) {
             responded(delivery.publish(), delivery.sentAtNanos());
-            isolation.responded(delivery, failure == null, now());
+            interruptedAmongOthers = false;
+            HangUp ended = delivery.feed().responded(delivery.message());
+            if (ended != null && failure == null) {
+                hangUps.retryAccepted(ended, delivery.message().offset(), now());
+            }
         }
         pump.runSoon();
     }

@@ -13,7 +13,8 @@ import dev.mqttdq.egress.flow.FlowControl;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.InflightWindow;
 import dev.mqttdq.egress.flow.LinkShare;
-import dev.mqttdq.egress.poison.PoisonIsolation;
+import dev.mqttdq.egress.retry.HangUp;
+import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.RetryPolicy;
 import dev.mqttdq.loop.BackOff;
@@ -24,10 +25,14 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.support.GenericMessage;
 
@@ -46,12 +51,7 @@ public abstract class Sender {
      * @param onResponse runs when the remote has accepted or rejected a packet
      */
     public record Parts(
-            ConnectorContext context,
-            EventLoop loop,
-            PartitionFeeds feeds,
-            PoisonIsolation isolation,
-            CoalescedTask pump,
-            Runnable onResponse) {}
+            ConnectorContext context, EventLoop loop, PartitionFeeds feeds, CoalescedTask pump, Runnable onResponse) {}
 
     protected final ConnectorContext context;
     public final EventLoop loop;
@@ -60,6 +60,7 @@ public abstract class Sender {
     protected final InflightWindow window;
     protected final LinkShare link;
     protected final FlowControl flow;
+    protected final HangUpPolicy hangUps;
     private final Runnable onResponse;
     private final AckTimeout ackTimeout;
     private final BackOff retryDelays;
@@ -67,6 +68,9 @@ public abstract class Sender {
 
     protected BridgeSettings settings;
     protected Connack limits = Connack.UNLIMITED;
+    private int parkedTopics;
+    private boolean retryFailed;
+    private @Nullable DeliveryProblem hangUpProblem;
     private long connectedAt;
     private long bytesCounted;
     private volatile long lastProgress;
@@ -75,16 +79,17 @@ public abstract class Sender {
     protected Sender(Parts parts, BridgeSettings settings, RateLimit bridgeRate) {
         context = parts.context();
         loop = parts.loop();
+        hangUps = context.hangUps();
         feeds = parts.feeds();
         pump = parts.pump();
         onResponse = parts.onResponse();
         this.settings = settings;
         window = new InflightWindow(settings.maxInflight());
         link = context.sending().links().join(settings);
-        flow = new FlowControl(window, link, context.quota(), bridgeRate, now());
+        flow = new FlowControl(window, link, hangUps, bridgeRate, now());
         ackTimeout = new AckTimeout(settings.ackTimeout());
         retryDelays = new BackOff(context.runtime().network().random());
-        outcomes = new DeliveryOutcomes(settings.name(), context, parts.isolation()::removed);
+        outcomes = new DeliveryOutcomes(settings.name(), context);
         lastProgress = now();
     }
 
@@ -114,6 +119,53 @@ public abstract class Sender {
     /** Returns all messages to the disk. Nothing may be in flight. */
     public abstract void rewind();
 
+    /** Of the topics, or with batches the partitions, that are parked. Forgets those whose message is gone. */
+    protected abstract Collection<HangUp> parkedHangUps();
+
+    /**
+     * Fails the packets that were in flight at the end of a connection.
+     *
+     * @param proven whether the remote had responded to a message on it
+     * @return whether the {@link HangUpPolicy} has taken charge of one, and so paces the next close
+     */
+    public abstract boolean interrupt(RemoteException reason, boolean proven);
+
+    /** Whether the connection ended for no known reason, with one packet of this sender and nothing else in flight. */
+    protected final boolean wasAlone(RemoteException reason) {
+        Disconnect facts = reason.disconnect();
+        return window.size() == 1
+                && !reason.isBrokerFault()
+                && (facts == null ? reason.isTimeout() : facts.hadOneOwnPublish());
+    }
+
+    protected final HangUpPolicy.Decision hungUp(HangUpPolicy.Attempt attempt) {
+        retryFailed = attempt.earlier() != null;
+        return hangUps.hungUp(attempt, settings.hangUpTimeout(), now());
+    }
+
+    /** Updates the policy and the status. Call it periodically, and after a disconnect. */
+    public final void sampleHangUps() {
+        Collection<HangUp> parked = parkedHangUps();
+        hangUps.countParked(parked.size() - parkedTopics);
+        parkedTopics = parked.size();
+        hangUpProblem = parked.stream()
+                .filter(hangUp -> hangUp.isWorthReporting(now()))
+                .max(Comparator.comparingLong(HangUp::lastNanos))
+                .map(hangUp -> new DeliveryProblem(DeliveryProblem.Cause.POISON_SUSPECTED, hangUp.description()))
+                .orElse(null);
+    }
+
+    /** How closed connections are delaying messages; null if they are not. */
+    public @Nullable DeliveryProblem closeProblem() {
+        // The margin keeps the status steady from one pause to the next.
+        if (hangUps.pauseNanos(now()) <= -TimeUnit.SECONDS.toNanos(1)) {
+            return hangUpProblem;
+        }
+        return hangUpProblem == null
+                ? new DeliveryProblem(DeliveryProblem.Cause.RATE_LIMITED, HangUpPolicy.PACING)
+                : new DeliveryProblem(hangUpProblem.cause(), hangUpProblem.text() + "; " + HangUpPolicy.PACING);
+    }
+
     /** Why messages are not delivered although the connection works; null if there is no such problem. */
     public @Nullable DeliveryProblem problem() {
         return outcomes.rejection();
@@ -122,6 +174,7 @@ public abstract class Sender {
     public void reconfigure(BridgeSettings settings, RateLimit bridgeRate) {
         this.settings = settings;
         flow.setBridgeRate(bridgeRate);
+        hangUps.release(now());
         feeds.forEach(PartitionFeed::intervalChanged);
     }
 
@@ -133,10 +186,17 @@ public abstract class Sender {
         ackTimeout.restart();
         window.open(limits);
         outcomes.clearRejection();
+        if (retryFailed) {
+            // On a slow link, reconnecting could use up the time that is meant for the other topics.
+            retryFailed = false;
+            hangUps.postponeRetries(now());
+        }
     }
 
     /** Counts the retries that a disconnect causes. The packets stay in flight until {@link #requeue} or {@link #resume}. */
     public final void disconnected(RemoteException reason) {
+        hangUps.closed(reason, now());
+        hangUps.leave(this);
         outcomes.countRetries(
                 reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, inflightMessages());
         if (reason.isTimeout()) {
@@ -148,7 +208,7 @@ public abstract class Sender {
     }
 
     /** Fails all packets in flight, and reads the partitions again from their first unsettled messages. */
-    public void requeue(PublishFailure failure) {
+    public final void requeue(PublishFailure failure) {
         inflight().forEach(packet -> packet.complete(failure));
         rewind();
     }

@@ -5,8 +5,7 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MqttConnection;
-import dev.mqttdq.mqtt.Qos0Confirmation;
-import dev.mqttdq.mqtt.packet.ReasonCodes;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +29,13 @@ final class BrokerWatch implements ConnectionObserver {
     /** A conclusion that each new connection draws again is logged once in this time. */
     private static final long LOG_INTERVAL = Duration.ofHours(1).toNanos();
 
+    private static final int MAX_CLOSES = 2_048;
+
+    /** An attempt that has failed this recently belongs to the outage before a connection. */
+    private static final long OUTAGE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private record Diagnosis(LinkWarning warning, long untilNanos) {}
+
     private static final class Watched {
         final ConnectionSettings settings;
         final long startedAt;
@@ -38,6 +45,7 @@ final class BrokerWatch implements ConnectionObserver {
         String clientId;
 
         boolean ignoresPings;
+        boolean afterOutage;
 
         Watched(ConnectionSettings settings, long startedAt) {
             this.settings = settings;
@@ -54,8 +62,14 @@ final class BrokerWatch implements ConnectionObserver {
     private final LongSupplier nanoTime;
     private final LoginLimit loginLimit;
     private final ConnectThrottle throttle = new ConnectThrottle();
-    private final IdleTimeoutDetector idleTimeouts = new IdleTimeoutDetector();
-    private final DisplacementDetector displacements = new DisplacementDetector();
+    private final List<CloseDiagnosis.Close> closes = new ArrayList<>();
+
+    /** By client ID. */
+    private final Map<String, Diagnosis> diagnoses = new HashMap<>();
+
+    /** The latest one of each kind that concerns all users of the broker. */
+    private final Map<String, Diagnosis> shown = new TreeMap<>();
+
     private final Map<MqttConnection, Watched> connections = new LinkedHashMap<>();
     private final Map<String, Long> loggedAt = new HashMap<>();
 
@@ -63,13 +77,15 @@ final class BrokerWatch implements ConnectionObserver {
     private @Nullable LinkWarning substituteId;
 
     private int ignoringPings;
-    private Qos0Confirmation confirmation = Qos0Confirmation.WORKS;
+    private int unconfirmed;
+    private long attemptFailedAtNanos;
 
     BrokerWatch(BrokerSettings broker, Network.IoThread ioThread, RandomGenerator random) {
         key = broker.key();
         called = broker.called();
         nanoTime = ioThread::nanoTime;
-        loginLimit = new LoginLimit(ioThread, random, this);
+        loginLimit = new LoginLimit(broker, ioThread, random);
+        attemptFailedAtNanos = nanoTime.getAsLong() - OUTAGE_NANOS;
     }
 
     ConnectThrottle throttle() {
@@ -92,7 +108,7 @@ final class BrokerWatch implements ConnectionObserver {
     public synchronized void connecting(MqttConnection connection, ConnectionSettings settings) {
         long now = nanoTime.getAsLong();
         connections.put(connection, new Watched(settings, now));
-        displacements.connecting(connection, settings.server(), settings.clientId(), now);
+        loginLimit.connecting(connection, settings);
     }
 
     @Override
@@ -100,8 +116,8 @@ final class BrokerWatch implements ConnectionObserver {
         Watched watched = of(connection);
         watched.clientId = clientId;
         throttle.opened(watched.settings.server());
-        displacements.accepted(connection, nanoTime.getAsLong());
-        checkLoginLimit();
+        watched.afterOutage = nanoTime.getAsLong() - attemptFailedAtNanos < OUTAGE_NANOS;
+        loginLimit.accepted(connection);
         if (watched.hasSubstituteId()) {
             substituteId = log(substituteIdWarning(watched));
         }
@@ -110,6 +126,9 @@ final class BrokerWatch implements ConnectionObserver {
     @Override
     public synchronized void attemptFailed(MqttConnection connection, RemoteException reason, int sockets) {
         Watched watched = of(connection);
+        if (!closes.isEmpty()) {
+            attemptFailedAtNanos = nanoTime.getAsLong();
+        }
         throttle.failed(watched.settings.server(), reason, sockets, watched.startedAt, nanoTime.getAsLong());
     }
 
@@ -127,42 +146,52 @@ final class BrokerWatch implements ConnectionObserver {
     }
 
     @Override
-    public synchronized Qos0Confirmation qos0Confirmation() {
-        return confirmation;
+    public boolean holdsPublishing() {
+        return loginLimit.isChecking();
     }
 
     @Override
-    public synchronized void observed(Qos0Confirmation evidence) {
-        if (evidence == Qos0Confirmation.WORKS || evidence.compareTo(confirmation) > 0) {
-            confirmation = evidence;
-        }
+    public synchronized int unconfirmedConnections() {
+        return unconfirmed;
     }
 
     @Override
-    public synchronized RemoteException lost(MqttConnection connection, RemoteException reason, Duration idle) {
+    public synchronized void countUnconfirmed(int count) {
+        unconfirmed = count == 0 ? 0 : Math.max(unconfirmed, count);
+    }
+
+    @Override
+    public synchronized void lost(MqttConnection connection, Disconnect facts) {
         long now = nanoTime.getAsLong();
-        ConnectionSettings settings = of(connection).settings;
-        boolean takenOver = reason.code() == ReasonCodes.SESSION_TAKEN_OVER;
-        boolean unexplained = reason.code() == 0 && (reason.isHangUp() || reason.mayRefuseSubscription());
-        if ((takenOver || unexplained)
-                && LoginLimit.mayApplyTo(settings.broker())
-                && displacements.closedByBroker(connection, takenOver, now)) {
-            checkLoginLimit();
-            return RemoteException.explainedClose(
-                    "the broker closed it while this service opened another connection with the same credentials");
+        Watched watched = of(connection);
+        if (closes.size() == MAX_CLOSES) {
+            closes.remove(0);
         }
-        if (unexplained && idleTimeouts.closed(idle, now)) {
-            Duration timeout = Objects.requireNonNull(idleTimeouts.timeout(now));
-            log(idleWarning(timeout));
-            return RemoteException.explainedClose("closed again after %d s without traffic, probably by an idle timeout"
-                    .formatted(timeout.toSeconds()));
+        closes.add(new CloseDiagnosis.Close(now, facts, watched.afterOutage, loginLimit.lost(connection, facts)));
+        diagnoses.values().removeIf(diagnosis -> now - diagnosis.untilNanos >= 0);
+        LinkWarning warning = CloseDiagnosis.of(
+                watched.settings.broker(), closes, loginLimit.isImposed() && !loginLimit.isChecking());
+        if (warning == null) {
+            diagnoses.remove(facts.clientId());
+            return;
         }
-        return reason;
+        Diagnosis diagnosis = new Diagnosis(
+                warning, now + CloseDiagnosis.PERIOD.plus(facts.idle()).toNanos());
+        diagnoses.put(facts.clientId(), diagnosis);
+        if (!warning.kind().equals(CloseDiagnosis.CONFLICT)) {
+            shown.put(log(warning).kind(), diagnosis);
+        }
+    }
+
+    /** Of this client's last disconnect; null if there is nothing to say. */
+    synchronized @Nullable LinkWarning diagnosis(String clientId) {
+        Diagnosis diagnosis = diagnoses.get(clientId);
+        return diagnosis == null ? null : diagnosis.warning;
     }
 
     @Override
     public synchronized void closed(MqttConnection connection) {
-        displacements.closed(connection, nanoTime.getAsLong());
+        loginLimit.closed(connection);
         Watched watched = connections.remove(connection);
         if (watched == null || watched.clientId == null) {
             return;
@@ -178,45 +207,16 @@ final class BrokerWatch implements ConnectionObserver {
         }
     }
 
-    private void checkLoginLimit() {
-        if (!displacements.showsLimit(nanoTime.getAsLong())) {
-            return;
-        }
-        if (loginLimit.impose()) {
-            displacements.restart();
-            log(singleConnectionWarning());
-        } else {
-            log(displacedWarning());
-        }
-    }
-
-    /** The settings of a connection that is open; null if there is none. */
-    synchronized @Nullable ConnectionSettings anyOpen() {
-        return connections.values().stream()
-                .filter(watched -> watched.clientId != null)
-                .findFirst()
-                .map(watched -> watched.settings)
-                .orElse(null);
-    }
-
-    /** Ends a check of the {@link LoginLimit}. Returns whether its connection has lasted beside another. */
-    synchronized boolean endCheck(MqttConnection check) {
-        displacements.restart();
-        return displacements.coexists(check, nanoTime.getAsLong());
-    }
-
     /** Most severe first. */
     synchronized List<LinkWarning> warnings() {
         long now = nanoTime.getAsLong();
         List<LinkWarning> warnings = new ArrayList<>();
-        if (loginLimit.isImposed()) {
-            warnings.add(displacements.showsLimit(now) ? displacedWarning() : singleConnectionWarning());
+        shown.values().removeIf(diagnosis -> now - diagnosis.untilNanos >= 0);
+        shown.values().forEach(diagnosis -> warnings.add(diagnosis.warning));
+        if (loginLimit.isImposed() && warnings.stream().noneMatch(LinkWarning::losesIncoming)) {
+            warnings.add(0, loginLimit.warning());
         }
-        Duration timeout = idleTimeouts.timeout(now);
-        if (timeout != null) {
-            warnings.add(idleWarning(timeout));
-        }
-        if (ignoringPings > 0 || confirmation == Qos0Confirmation.MISSING) {
+        if (ignoringPings > 0 || unconfirmed >= UNCONFIRMED_FOR_QOS_1) {
             warnings.add(pingWarning());
         }
         if (substituteId != null) {
@@ -225,37 +225,11 @@ final class BrokerWatch implements ConnectionObserver {
         return warnings;
     }
 
-    private LinkWarning singleConnectionWarning() {
-        return new LinkWarning(
-                "single_connection",
-                called
-                        + " closes a connection when another one with the same credentials opens, so all bridges share one",
-                "No action is needed. To share one connection for good, set " + key + ".clientid");
-    }
-
-    private LinkWarning displacedWarning() {
-        return new LinkWarning(
-                "connections_displaced",
-                called
-                        + " allows one connection for these credentials, and several source sessions keep displacing each other",
-                "Set " + key + ".clientid, so that all bridges subscribe in one session",
-                true);
-    }
-
-    private LinkWarning idleWarning(Duration timeout) {
-        return new LinkWarning(
-                "idle_timeout",
-                "connections to %s are closed after %d s without traffic, probably by the idle timeout of a proxy, a firewall or the broker"
-                        .formatted(called, timeout.toSeconds()),
-                "Set keepalive_s below %d in %s and its bridges, or raise the timeout. If that does not help, check for another client with the same client ID"
-                        .formatted(timeout.toSeconds(), key));
-    }
-
     private LinkWarning pingWarning() {
         return new LinkWarning(
                 "pings_ignored",
                 called + " does not respond to PINGREQ, so "
-                        + (confirmation == Qos0Confirmation.MISSING
+                        + (unconfirmed >= UNCONFIRMED_FOR_QOS_1
                                 ? "QoS 0 messages are published with QoS 1 to confirm them, and idle connections time out"
                                 : "UNSUBSCRIBE confirms QoS 0 messages and keeps the connection alive"),
                 "Check the broker, and any gateway in front of it");

@@ -9,6 +9,7 @@ import dev.mqttdq.config.value.Records;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ConnectionListener;
+import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.connection.TargetResolver.Target;
@@ -231,7 +232,8 @@ public final class ConnectionTester implements ConnectionListener<PublishingConn
     }
 
     private String connect() throws Exception {
-        connection = network.nextIoThread().tester(settings, this);
+        connection = network.nextIoThread()
+                .tester(settings.with(settings.options().with(ConnectionOptions.Feature.TEST, true)), this);
         connection.connect();
         Connack connack = accepted.get();
         return "accepted; up to %d messages in flight, QoS up to %d, packets up to %,d bytes, retained messages %s"

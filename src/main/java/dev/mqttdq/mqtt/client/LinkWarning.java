@@ -7,6 +7,7 @@ package dev.mqttdq.mqtt.client;
  * @param losesIncoming whether messages from this broker may be lost
  */
 public record LinkWarning(String kind, String message, String advice, boolean losesIncoming) {
+    public static final String FREQUENT_DISCONNECTS = "frequent_disconnects";
 
     LinkWarning(String kind, String message, String advice) {
         this(kind, message, advice, false);

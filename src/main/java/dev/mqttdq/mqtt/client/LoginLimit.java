@@ -5,16 +5,21 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.mqtt.ConnectionListener;
+import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MessageListener;
+import dev.mqttdq.mqtt.MqttConnection;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,23 +28,76 @@ import org.slf4j.LoggerFactory;
 /**
  * Whether a remote allows only one connection for its credentials, and what that connection has to be. Such a broker often has one
  * session for them too, which a publisher's clean start would discard. So publishers use the connection of the source session, if there
- * is one. The limit is checked again at growing intervals. Thread-safe.
+ * is one. The limit weakens QoS 2, so only a {@link Check} imposes it. Thread-safe.
  */
 final class LoginLimit {
 
     private static final Logger log = LoggerFactory.getLogger(LoginLimit.class);
 
+    /** How long a broker takes at most to close the earlier connection. */
+    private static final Duration WINDOW = Duration.ofSeconds(1);
+
+    /** Lets the messages in flight complete, and shows that a connection survives without a second one. */
+    private static final Duration QUIET = Duration.ofSeconds(2);
+
+    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
+    private static final Duration COEXISTENCE_VALID = Duration.ofMinutes(5);
+
+    /** A stored limit may be outdated, or the guess of an earlier release. */
+    private static final Duration RESTORED_CHECK = Duration.ofSeconds(30);
+
+    private enum Result {
+        DISPLACED,
+        COEXISTED,
+        UNKNOWN
+    }
+
+    private static final class Login {
+        final MqttConnection connection;
+        final ConnectionSettings settings;
+
+        @Nullable
+        Long acceptedAtNanos;
+
+        @Nullable
+        Disconnect end;
+
+        Login(MqttConnection connection, ConnectionSettings settings) {
+            this.connection = connection;
+            this.settings = settings;
+        }
+
+        boolean isEstablished(long now) {
+            return acceptedAtNanos != null && now - acceptedAtNanos > WINDOW.toNanos();
+        }
+
+        /** A takeover of the same client ID is normal. */
+        boolean competesWith(Login other) {
+            return settings.server().equals(other.settings.server())
+                    && !settings.clientId().equals(other.settings.clientId());
+        }
+    }
+
+    private final BrokerSettings broker;
     private final Network.IoThread ioThread;
-    private final BrokerWatch watch;
     private final BackOff checkIntervals;
-    private final AtomicBoolean imposed = new AtomicBoolean();
+    private final BackOff retryIntervals;
+    private final Map<MqttConnection, Login> logins = new LinkedHashMap<>();
+    private long coexistedAtNanos;
+    private long nextCheckNanos;
+    private int inconclusiveChecks;
+    private volatile boolean imposed;
+    private volatile boolean checking;
     private volatile @Nullable ConnectionSettings sourceSession;
     private volatile @Nullable Will will;
 
-    LoginLimit(Network.IoThread ioThread, RandomGenerator random, BrokerWatch watch) {
+    LoginLimit(BrokerSettings broker, Network.IoThread ioThread, RandomGenerator random) {
+        this.broker = broker;
         this.ioThread = ioThread;
-        this.watch = watch;
         checkIntervals = new BackOff(Duration.ofHours(1), Duration.ofDays(1), random);
+        retryIntervals = new BackOff(Duration.ofSeconds(10), Duration.ofHours(1), random);
+        nextCheckNanos = ioThread.nanoTime();
+        coexistedAtNanos = nextCheckNanos - COEXISTENCE_VALID.toNanos();
     }
 
     /** The local broker has a session for each bridge and queue, and an exact client ID has one connection anyway. */
@@ -56,20 +114,63 @@ final class LoginLimit {
     }
 
     boolean isImposed() {
-        return imposed.get();
+        return imposed;
     }
 
     boolean appliesTo(BrokerSettings broker) {
         return isImposed() && mayApplyTo(broker);
     }
 
-    /** Returns false if it was imposed already. */
-    boolean impose() {
-        boolean first = imposed.compareAndSet(false, true);
-        if (first) {
-            scheduleCheck(1);
+    /** While it is, nothing else may connect or publish. */
+    boolean isChecking() {
+        return checking;
+    }
+
+    LinkWarning warning() {
+        return new LinkWarning(
+                "single_connection",
+                broker.called()
+                        + " closes a connection when another one with the same credentials opens, so all bridges share one",
+                "No action is needed. To share one connection for good, set " + broker.key() + ".clientid");
+    }
+
+    synchronized void connecting(MqttConnection connection, ConnectionSettings settings) {
+        if (mayApplyTo(settings.broker())) {
+            logins.put(connection, new Login(connection, settings));
         }
-        return first;
+    }
+
+    synchronized void accepted(MqttConnection connection) {
+        Login login = logins.get(connection);
+        if (login != null) {
+            login.acceptedAtNanos = ioThread.nanoTime();
+        }
+    }
+
+    synchronized void closed(MqttConnection connection) {
+        logins.remove(connection);
+    }
+
+    /** Returns whether another connection of this service may have displaced this one, and starts a check if so. */
+    synchronized boolean lost(MqttConnection connection, Disconnect facts) {
+        Login lost = logins.get(connection);
+        if (lost == null) {
+            return false;
+        }
+        lost.end = facts;
+        long now = ioThread.nanoTime();
+        List<Login> others = logins.values().stream().filter(lost::competesWith).toList();
+        if (lost.isEstablished(now) && others.stream().anyMatch(other -> other.isEstablished(now))) {
+            coexistedAtNanos = now;
+        }
+        boolean suspected = facts.mayBeTakeover()
+                && now - coexistedAtNanos >= COEXISTENCE_VALID.toNanos()
+                && (checking || (!others.isEmpty() && others.stream().noneMatch(other -> other.isEstablished(now))));
+        if (suspected && !imposed && !checking && now - nextCheckNanos >= 0) {
+            // An ACL is sure to allow this ID, but a session under it must not be touched.
+            beginCheck(lost.settings.sessionExpiry().isZero() ? lost.settings.clientId() : null);
+        }
+        return suspected;
     }
 
     /** A source session is connecting. It is remembered after its bridge stops, because the broker keeps it. */
@@ -81,7 +182,10 @@ final class LoginLimit {
     synchronized void restore(ConnectionSettings stored) {
         if (sourceSession == null) {
             sourceSession = stored;
-            impose();
+            if (!imposed) {
+                imposed = true;
+                scheduleCheck(RESTORED_CHECK);
+            }
         }
     }
 
@@ -117,35 +221,92 @@ final class LoginLimit {
         return will;
     }
 
-    private void scheduleCheck(int number) {
-        ioThread.schedule(checkIntervals.after(number), () -> {
-            ConnectionSettings open = watch.anyOpen();
-            if (open == null) {
-                scheduleCheck(number);
-            } else {
-                new Check(number, open).connection.connect();
+    private void after(Duration delay, Runnable step) {
+        ioThread.schedule(delay, () -> {
+            synchronized (this) {
+                step.run();
             }
         });
     }
 
+    private void scheduleCheck(Duration delay) {
+        after(delay, () -> {
+            if (imposed && !checking) {
+                beginCheck(null);
+            }
+        });
+    }
+
+    /** @param clientId for the second connection; null for that of a probe */
+    private void beginCheck(@Nullable String clientId) {
+        checking = true;
+        // A slow link may need longer to become idle.
+        after(capped(QUIET.multipliedBy(1L + inconclusiveChecks)), () -> {
+            List<Login> open = logins.values().stream()
+                    .filter(login -> login.acceptedAtNanos != null)
+                    .toList();
+            if (open.size() == 1) {
+                new Check(open.get(0), clientId).second.connect();
+            } else {
+                endCheck(Result.UNKNOWN);
+            }
+        });
+    }
+
+    private static Duration capped(Duration wait) {
+        return wait.compareTo(MAX_WAIT) < 0 ? wait : MAX_WAIT;
+    }
+
+    private void endCheck(Result result) {
+        log.debug("{}: the check for a connection limit ended with {}", broker.key(), result);
+        inconclusiveChecks = result == Result.UNKNOWN ? inconclusiveChecks + 1 : 0;
+        switch (result) {
+            case DISPLACED -> {
+                if (!imposed) {
+                    log.warn(
+                            "{}: {}. {}",
+                            broker.key(),
+                            warning().message(),
+                            warning().advice());
+                }
+                imposed = true;
+                scheduleCheck(checkIntervals.next());
+            }
+            case COEXISTED -> {
+                imposed = false;
+                coexistedAtNanos = ioThread.nanoTime();
+                checkIntervals.reset();
+            }
+            case UNKNOWN -> {
+                Duration delay = retryIntervals.after(inconclusiveChecks);
+                nextCheckNanos = ioThread.nanoTime() + delay.toNanos();
+                if (imposed) {
+                    scheduleCheck(delay);
+                }
+            }
+        }
+        checking = false;
+    }
+
     /**
-     * A second connection. It requests the same session expiry and acknowledges nothing, so the session and its QoS 1 and 2 messages
-     * survive if it displaces the first. Belongs to the I/O thread.
+     * Opens a second connection beside an idle one. It requests the same session expiry and acknowledges nothing, so the
+     * session and its QoS 1 and 2 messages survive if it displaces the first. Each step holds the limit's lock.
      */
     private final class Check implements ConnectionListener<BrokerConnection> {
-
-        private final int number;
-        private final BrokerSettings broker;
-        private final BrokerConnection connection;
+        private final Login first;
+        private final BrokerConnection second;
         private boolean ended;
 
-        Check(int number, ConnectionSettings open) {
-            this.number = number;
-            broker = open.broker();
-            connection = ioThread.dedicated(
-                    open.withClientId(ServerProbe.clientId(open))
+        Check(Login first, @Nullable String clientId) {
+            this.first = first;
+            ConnectionSettings open = first.settings;
+            second = ioThread.dedicated(
+                    open.withClientId(
+                                    clientId == null || clientId.equals(open.clientId())
+                                            ? ServerProbe.clientId(open)
+                                            : clientId)
                             .withWill(null)
-                            .with(open.options().withMarker(null)),
+                            .with(open.options().withMarker(null).withObserver(ConnectionObserver.NONE)),
                     ReceiveBudget.unlimited(),
                     this,
                     MessageListener.NONE);
@@ -153,29 +314,41 @@ final class LoginLimit {
 
         @Override
         public void connected(BrokerConnection accepted, Connack connack) {
-            ioThread.schedule(DisplacementDetector.WINDOW.multipliedBy(2), this::end);
+            after(WINDOW, this::judge);
+        }
+
+        private void judge() {
+            Disconnect facts = first.end;
+            if (facts == null) {
+                after(QUIET, () -> end(logins.containsValue(first) ? Result.COEXISTED : Result.UNKNOWN));
+            } else if (facts.mayBeTakeover() && facts.hadNothingInFlight()) {
+                // A link that ends every connection at that age would end the second one too.
+                after(imposed ? Duration.ZERO : capped(facts.lifetime().plus(WINDOW)), () -> end(Result.DISPLACED));
+            } else {
+                end(Result.UNKNOWN);
+            }
         }
 
         @Override
         public void disconnected(RemoteException reason) {
-            end();
+            after(Duration.ZERO, () -> end(Result.UNKNOWN));
         }
 
-        private void end() {
+        private void end(Result result) {
             if (ended) {
                 return;
             }
             ended = true;
-            if (watch.endCheck(connection)) {
-                imposed.set(false);
+            second.disconnect();
+            if (imposed && result == Result.COEXISTED && first.connection instanceof BrokerConnection shared) {
                 log.info(
-                        "{}: {} accepts several connections again; bridges use their own after their next reconnect",
+                        "{}: {} accepts several connections; the bridges use their own again",
                         broker.key(),
                         broker.called());
-            } else {
-                scheduleCheck(number + 1);
+                // Outside the lock, because that connection calls its observer.
+                ioThread.schedule(Duration.ZERO, () -> shared.replace("with separate connections"));
             }
-            connection.disconnect();
+            endCheck(result);
         }
     }
 }

@@ -17,6 +17,8 @@ import dev.mqttdq.mqtt.SessionMember;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.Network.IoThread;
 import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.Disconnect;
+import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,6 +72,9 @@ public final class SupervisedConnection {
     /** Keeps users that disagree on the settings, during a reload, from reconnecting in a tight loop. */
     private static final Duration OWN_RECONNECT_DELAY = Duration.ofMillis(500);
 
+    private static final Duration CHECK_POLL = Duration.ofMillis(100);
+    private static final Duration CONFLICT_VISIBLE = Duration.ofMillis(1_200);
+
     private final ConnectionLog changes;
     private final EventLoop loop;
     private final IoThread ioThread;
@@ -92,6 +97,15 @@ public final class SupervisedConnection {
     private @Nullable ConnectThrottle throttle;
     /** Whether the listener has learned of a failed attempt since the last connection. */
     private boolean outageReported;
+
+    /** That of the latest attempt's broker; null if it does not see these connections. */
+    private @Nullable BrokerWatch watch;
+
+    /** Of the last disconnect. */
+    private @Nullable LinkWarning diagnosis;
+
+    /** For how long a new connection still shows a conflict. */
+    private Duration conflictVisible = Duration.ZERO;
 
     private Executor plannedReconnects = Runnable::run;
     private final List<ServerProbe> probes = new ArrayList<>();
@@ -244,6 +258,11 @@ public final class SupervisedConnection {
     }
 
     private void connect() {
+        if (watch != null && watch.loginLimit().isChecking()) {
+            state = State.WAITING;
+            timer = loop.schedule(CHECK_POLL, this::connect);
+            return;
+        }
         state = State.CONNECTING;
         int requested = ++confirmations;
         CompletableFuture<?> confirmed = lease.confirm();
@@ -262,9 +281,8 @@ public final class SupervisedConnection {
     private void openConnection() {
         ConnectionSettings wanted = settings.get();
         ConnectionSettings now = wanted.with(wanted.options().withRotation(rotation));
-        throttle = role.watched() && !now.broker().isLocal()
-                ? ioThread.watch(now.broker()).throttle()
-                : null;
+        watch = role.watched() ? ioThread.watch(now.broker()) : null;
+        throttle = watch != null && !now.broker().isLocal() ? watch.throttle() : null;
         Attempt<?> next = new Attempt<>(now, role);
         attempt = next;
 
@@ -345,8 +363,38 @@ public final class SupervisedConnection {
         log.debug("{}: {}; next attempt in {} ms", which.settings.clientId(), reason.getMessage(), delay.toMillis());
         changes.disconnected(this, which.settings.server(), reason);
         outageReported = !wasConnected;
+        diagnose(reason.disconnect());
         timer = loop.schedule(delay, () -> retry(which.settings));
         role.listener().disconnected(reason);
+    }
+
+    private void diagnose(@Nullable Disconnect facts) {
+        boolean repeated = clientIdConflict() != null;
+        diagnosis = facts == null || watch == null ? null : watch.diagnosis(facts.clientId());
+        // Without the broker's word the cause may be a proxy, so a working connection soon clears the suspicion.
+        conflictVisible = CONFLICT_VISIBLE;
+        if (facts != null && facts.code() == ReasonCodes.SESSION_TAKEN_OVER) {
+            conflictVisible = repeated && facts.lifetime().compareTo(CloseDiagnosis.SHORT_LIVED) <= 0
+                    ? facts.lifetime().multipliedBy(2).plus(CONFLICT_VISIBLE)
+                    : Duration.ZERO;
+        }
+    }
+
+    /** For the status only; null unless another client appears to use the same client ID. */
+    public @Nullable String clientIdConflict() {
+        return diagnosis == null
+                        || !diagnosis.kind().equals(CloseDiagnosis.CONFLICT)
+                        || (state == State.CONNECTED && loop.nanoTime() - connectedSince >= conflictVisible.toNanos())
+                ? null
+                : diagnosis.message();
+    }
+
+    /** For the status only: the last disconnect, with what it has in common with the earlier ones. */
+    public String describe(RemoteException reason) {
+        return reason.getMessage()
+                + (diagnosis == null || reason.disconnect() == null || clientIdConflict() != null
+                        ? ""
+                        : "; " + diagnosis.message());
     }
 
     private void retry(ConnectionSettings last) {

@@ -20,6 +20,7 @@ import dev.mqttdq.mqtt.SessionMarker;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.connection.TargetResolver.Target;
 import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.MqttFrameDecoder;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
@@ -81,6 +82,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     private @Nullable Future<?> deadline;
     private @Nullable MarkerCheck sessionCheck;
     private long startedAt;
+    private long acceptedAtNanos;
     /** How long a retry of MQTT 5 waits for its CONNACK. */
     private Duration retryTimeout = Duration.ZERO;
 
@@ -144,8 +146,14 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         Pipeline last = pipeline;
         if (last != null && last.connect.isUnanswered()) {
             negotiation.unanswered();
+            fail(withVersionHint(noResponse(broker.connectTimeout())));
+        } else {
+            fail(noResponse(broker.connectTimeout()));
         }
-        fail(noResponse(broker.connectTimeout()));
+    }
+
+    private RemoteException withVersionHint(RemoteException reason) {
+        return new RemoteException(reason.reason(), reason.getMessage() + negotiation.whyNoFallback());
     }
 
     private RemoteException noResponse(Duration limit) {
@@ -260,7 +268,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     @Override
     public boolean isTransferring() {
-        return pipeline().outbound.isTransferring() || budget.isFull();
+        return pipeline().outbound.isTransferring() || budget.isFull() || observer.holdsPublishing();
     }
 
     @Override
@@ -325,7 +333,20 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     @Override
     public void abort() {
-        execute(() -> abort(true));
+        execute(() -> {
+            if (established) {
+                observe(new RemoteException(RemoteException.Reason.OTHER, "aborted"));
+            }
+            abort(true);
+        });
+    }
+
+    /** Disconnects, and has its users connect again. */
+    public void replace(String why) {
+        execute(() -> {
+            disconnect();
+            listener.disconnected(RemoteException.ownReconnect(why));
+        });
     }
 
     private void abort(boolean timedOut) {
@@ -382,10 +403,19 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
             observer.attemptFailed(this, failure, sockets);
             return failure;
         }
-        return observer.lost(
-                this,
-                failure,
-                isTransferring() ? Duration.ZERO : pipeline().idleClock.idle());
+        Pipeline last = pipeline();
+        PublishWindow window = last.window;
+        Disconnect facts = new Disconnect(
+                clientId,
+                failure.closer(),
+                failure.code(),
+                Duration.ofNanos(thread.ticker().nanoTime() - acceptedAtNanos),
+                isTransferring() ? Duration.ZERO : last.idleClock.idle(),
+                soleSender.inflight(),
+                window == null ? 0 : window.inflight() - soleSender.inflight(),
+                last.subscribing.isEmpty() ? null : last.subscribing.get(0));
+        observer.lost(this, facts);
+        return failure.with(facts);
     }
 
     /**
@@ -513,6 +543,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 reopen();
             } else {
                 established = true;
+                acceptedAtNanos = thread.ticker().nanoTime();
                 observer.accepted(BrokerConnection.this, clientId);
                 if (settings.options().has(ConnectionOptions.Feature.TOPIC_ALIASES)) {
                     outbound.useAliases(
@@ -561,19 +592,18 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
             Connack limits = profile == null ? connack : connack.within(profile);
             window =
                     new PublishWindow(outbound, thread, limits, profile == null ? 0 : profile.rate(), broker.profile());
+            window.holdWhile(observer::holdsPublishing);
             listener.connected(BrokerConnection.this, limits);
         }
 
         @Override
         public void rejected(int code, RemoteException reason) {
             earlierConnectUnanswered |= connect.isUnanswered();
-            if ((ReasonCodes.isInvalidClientId(code) && substituteClientId()) || negotiation.rejected(code)) {
+            if ((ReasonCodes.isInvalidClientId(code) && substituteClientId())
+                    || negotiation.rejected(code, thread.ticker().nanoTime())) {
                 reopen();
-            } else if (negotiation.withholdsFallback()) {
-                fail(new RemoteException(
-                        reason.reason(),
-                        reason.getMessage()
-                                + "; the server supported MQTT 5 before, so the fallback to 3.1.1 is delayed"));
+            } else if (code == 0) {
+                fail(withVersionHint(reason));
             } else if (version == ProtocolVersion.V5 && ReasonCodes.isUnsupportedVersion(code)) {
                 fail(new RemoteException(
                         reason.reason(),
@@ -588,8 +618,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
         @Override
         public void failed(RemoteException cause) {
-            RemoteException reason = renewal == null ? cause : renewal.explain(cause);
-            fail(subscribing.isEmpty() ? reason : reason.whileSubscribing(subscribing.get(0)));
+            fail(renewal == null ? cause : renewal.explain(cause));
         }
     }
 }

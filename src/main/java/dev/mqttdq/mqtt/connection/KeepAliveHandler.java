@@ -22,21 +22,18 @@ final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
 
     private static final int RECEIVING_SECONDS = 10;
 
-    /** A busy connection needs no keep-alive pings, so it would never learn that the broker answers them again. */
-    private static final int PING_RETRY_SECONDS = 300;
-
     private final OutboundHandler outbound;
     private final BooleanSupplier backpressure;
     private final Consumer<RemoteException> lost;
     private final Consumer<Boolean> ignoresPings;
-    private int secondsIgnoringPings;
+
     private boolean active;
     private long writtenAtLastTick;
     private long bytesThisSecond;
     private int secondsWithoutData = RECEIVING_SECONDS;
     private volatile boolean receiving;
 
-    /** @param ignoresPings is called when the broker is found to ignore pings, and when it answers one again */
+    /** @param ignoresPings is told once a second whether the broker ignores pings */
     KeepAliveHandler(
             OutboundHandler outbound,
             BooleanSupplier backpressure,
@@ -76,18 +73,7 @@ final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
         secondsWithoutData = bytesThisSecond > DATA_BYTES || backpressure.getAsBoolean() ? 0 : secondsWithoutData + 1;
         bytesThisSecond = 0;
         receiving = secondsWithoutData < RECEIVING_SECONDS;
-        watchIgnoredPings();
-    }
-
-    private void watchIgnoredPings() {
-        boolean ignored = outbound.ignoresPings();
-        if (ignored != (secondsIgnoringPings > 0)) {
-            ignoresPings.accept(ignored);
-        }
-        secondsIgnoringPings = ignored ? secondsIgnoringPings % PING_RETRY_SECONDS + 1 : 0;
-        if (secondsIgnoringPings == PING_RETRY_SECONDS) {
-            outbound.ping();
-        }
+        ignoresPings.accept(outbound.ignoresPings());
     }
 
     private void tick(PingSchedule schedule) {

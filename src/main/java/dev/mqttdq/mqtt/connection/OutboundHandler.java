@@ -3,7 +3,6 @@ package dev.mqttdq.mqtt.connection;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.PublishExchange;
-import dev.mqttdq.mqtt.Qos0Confirmation;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -46,11 +45,6 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     /** Bounds the cost of confirming a stream of QoS 0 messages. */
     private static final long CONFIRMATION_INTERVAL = TimeUnit.SECONDS.toNanos(1);
 
-    private static final int MAX_PENDING_PINGS = 1_024;
-
-    /** One a second, and well below the default acknowledgement timeout. */
-    private static final int PING_PATIENCE_SAMPLES = 15;
-
     private static final String UNUSED_FILTER = "mqtt-dq/unused";
 
     /** Netty adds this to the pending byte count for each queued write. */
@@ -61,20 +55,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private final TransferProgress progress;
     private final IntObjectMap<Request> requests = new IntObjectHashMap<>();
 
-    /** Stream positions of unanswered pings. */
-    private final Deque<Long> pings = new ArrayDeque<>();
-
     private final Deque<Qos0Write> unconfirmed = new ArrayDeque<>();
 
     private final ConfirmationSchedule schedule = new ConfirmationSchedule();
-    private final ConfirmationEvidence evidence = new ConfirmationEvidence();
-    private int untrackedPings;
-    private int samplesWithoutPingResponse;
-    private boolean pingOverdue;
-    private boolean ignoresPings;
-
-    /** Once a ping was overtaken, a ping response may be its late one, and so confirms nothing on this connection. */
-    private boolean pingOvertaken;
+    private final Qos0Confirmer confirmer = new Qos0Confirmer();
 
     private boolean confirmationPaused;
     private TopicAliases aliases = new TopicAliases(0, 0);
@@ -127,22 +111,21 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     /** Call it before the first message. If earlier connections got no confirmation, a ping tests the broker on its own. */
     void start(ConnectionObserver observer) {
-        if (evidence.start(observer) != Qos0Confirmation.WORKS) {
-            ignoresPings = evidence.isMissing();
+        if (confirmer.start(observer)) {
             ping();
         }
     }
 
-    /** @param timedOut whether this side has given up, which a short timeout does before a ping counts as overdue */
+    /** @param timedOut whether this side has given up */
     void closing(boolean timedOut) {
-        if (!unconfirmed.isEmpty() && (pingOverdue || (timedOut && samplesWithoutPingResponse > 0))) {
-            evidence.waitedInVain();
+        if (!unconfirmed.isEmpty()) {
+            confirmer.closedUnconfirmed(timedOut);
         }
     }
 
     /** See {@code PublishingConnection.canConfirmQos0}. Thread-safe. */
     boolean canConfirmQos0() {
-        return !evidence.isMissing();
+        return confirmer.method() != Qos0Confirmer.Method.QOS_1;
     }
 
     void useAliases(TopicAliases offered) {
@@ -191,7 +174,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
             unconfirmed.add(new Qos0Write(written, result));
             schedule.written(now());
         }
-        if (written - lastRequestEnd >= MAX_BYTES_WITHOUT_REQUEST && canRequestConfirmation()) {
+        if (written - lastRequestEnd >= MAX_BYTES_WITHOUT_REQUEST && confirmer.canRequest()) {
             requestConfirmation();
         }
     }
@@ -203,12 +186,8 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private boolean canRequestConfirmation() {
-        return pingOvertaken || canTrackPing();
-    }
-
     private void requestConfirmation() {
-        if (pingOvertaken) {
+        if (confirmer.method() == Qos0Confirmer.Method.UNSUBSCRIBE) {
             unsubscribeFromNothing();
         } else {
             ping();
@@ -219,15 +198,13 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private void unsubscribeFromNothing() {
         long start = written;
         request(id -> Packets.unsubscribe(id, List.of(UNUSED_FILTER)), code -> {
-            evidence.responded();
-            ignoresPings |= pings.removeIf(end -> end <= start);
-            pingOvertaken |= ignoresPings;
+            confirmer.unsubscribeAnswered(start);
             confirmQos0AtIntervals();
         });
     }
 
     private boolean needsConfirmation() {
-        return !unconfirmed.isEmpty() && unconfirmed.getLast().end > lastRequestEnd && canRequestConfirmation();
+        return !unconfirmed.isEmpty() && unconfirmed.getLast().end > lastRequestEnd && confirmer.canRequest();
     }
 
     private void confirmQos0AtIntervals() {
@@ -298,38 +275,20 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     void ping() {
         send(MqttMessage.PINGREQ);
-        if (canTrackPing()) {
+        if (confirmer.pinged(written)) {
             requested();
-            pings.add(written);
-        } else {
-            untrackedPings++;
         }
-        if (pingOvertaken) {
+        if (confirmer.method() == Qos0Confirmer.Method.UNSUBSCRIBE) {
             unsubscribeFromNothing();
         }
     }
 
-    /** True from a response that has overtaken a ping, or from earlier connections' evidence, until the next ping response. */
     boolean ignoresPings() {
-        return ignoresPings;
-    }
-
-    /** Responses are matched by order, so no ping may be tracked behind an untracked one. */
-    private boolean canTrackPing() {
-        return untrackedPings == 0 && pings.size() < MAX_PENDING_PINGS;
+        return confirmer.ignoresPings();
     }
 
     private void pingResponse() {
-        evidence.responded();
-        ignoresPings = false;
-        if (!pings.isEmpty()) {
-            long end = pings.remove();
-            if (!pingOvertaken) {
-                confirm(end);
-            }
-        } else if (untrackedPings > 0) {
-            untrackedPings--;
-        }
+        confirm(confirmer.pingAnswered());
         confirmQos0AtIntervals();
     }
 
@@ -398,8 +357,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     /** Updates {@link #hasDataInTransit} and {@link #isTransferring}. */
     void sampleProgress() {
-        long nextResponse =
-                pings.stream().filter(end -> end > confirmed).findFirst().orElse(written);
+        long nextResponse = confirmer.firstPingAfter(confirmed).orElse(written);
         boolean overtaken = false;
         for (Request request : requests.values()) {
             if (request.end <= confirmed) {
@@ -413,10 +371,11 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         // A response to a later packet proves that the broker has the earlier one.
         transferring = !overtaken && (inTransit || confirmed > confirmedAtLastSample || isConfirmationDeferred());
         boolean awaitsOnlyPing = !unconfirmed.isEmpty() && requests.isEmpty() && !transferring;
-        samplesWithoutPingResponse = awaitsOnlyPing ? samplesWithoutPingResponse + 1 : 0;
-        if (samplesWithoutPingResponse == PING_PATIENCE_SAMPLES) {
-            pingOverdue = true;
+        Qos0Confirmer.Method due = confirmer.sample(awaitsOnlyPing);
+        if (due == Qos0Confirmer.Method.UNSUBSCRIBE) {
             unsubscribeFromNothing();
+        } else if (due == Qos0Confirmer.Method.PING) {
+            ping();
         }
         confirmedAtLastSample = confirmed;
         confirmQos0AtIntervals();

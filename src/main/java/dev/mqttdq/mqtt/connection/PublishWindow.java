@@ -11,6 +11,7 @@ import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,10 +26,16 @@ public final class PublishWindow {
     public static final class Sender {
         private final Deque<Entry> waiting = new ArrayDeque<>();
         private int inflight;
+
+        public int inflight() {
+            return inflight;
+        }
     }
 
     /** Lets small messages share a timer. */
     private static final long BYTE_BURST = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private static final long HOLD_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final OutboundHandler outbound;
     private final EventExecutor thread;
@@ -44,6 +51,7 @@ public final class PublishWindow {
 
     private int inflight;
     private int unacknowledged;
+    private BooleanSupplier held = () -> false;
     private long unacknowledgedBytes;
     /** When the byte rate allows the next message. */
     private long bytesDueAt;
@@ -66,6 +74,10 @@ public final class PublishWindow {
         maxUnacknowledgedBytes = provider == null ? Long.MAX_VALUE : provider.maxInflightBytes();
         bytesPerSecond = provider == null ? 0 : provider.maxBytesPerSecond();
         bytesDueAt = thread.ticker().nanoTime();
+    }
+
+    void holdWhile(BooleanSupplier condition) {
+        held = condition;
     }
 
     /** @param alone whether nothing else may be in flight beside it */
@@ -98,18 +110,9 @@ public final class PublishWindow {
         pump();
     }
 
-    public boolean isIdle() {
-        return inflight == 0;
-    }
-
     /** The messages of all senders that are written and not yet acknowledged. */
     public int inflight() {
         return inflight;
-    }
-
-    /** Whether the only message in flight is this sender's, so that it may be the cause of a disconnect. */
-    public boolean isAlone(Sender sender) {
-        return inflight == 1 && sender.inflight == 1;
     }
 
     /** Whether messages wait for the rate limit. Thread-safe. */
@@ -159,7 +162,10 @@ public final class PublishWindow {
 
     private boolean takePermit(long bytes) {
         long now = thread.ticker().nanoTime();
-        long wait = bytesDueAt - now > 0 ? bytesDueAt - now : rate.acquire(now).toNanos();
+        long wait = held.getAsBoolean() ? HOLD_CHECK_NANOS : bytesDueAt - now;
+        if (wait <= 0) {
+            wait = rate.acquire(now).toNanos();
+        }
         if (wait == 0 && bytesPerSecond > 0) {
             bytesDueAt =
                     now - Math.min(now - bytesDueAt, BYTE_BURST) + TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond;

@@ -1,83 +1,91 @@
 package dev.mqttdq.mqtt.connection;
 
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.mqtt.VersionStore;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/**
- * What earlier connection attempts have shown about each server's support for MQTT 5. It keeps a passing fault from downgrading a
- * server that has accepted MQTT 5, and gives way to repeated evidence of the contrary. Thread-safe.
- */
+/** What connection attempts have shown about each server's support for MQTT 5. Thread-safe. */
 public final class ServerVersions {
-
-    /** This many failed attempts in a row outweigh an accepted MQTT 5 connection. */
-    private static final int ATTEMPTS_TO_FORGET = 10;
-
-    /** Behind a proxy whose broker is down, each check of MQTT 3.1.1 doubles the connections of an attempt. */
-    private static final int ATTEMPTS_WITHOUT_PROBE = 7;
+    /** MQTT 3.1.1 hides rejections, so a passing fault must not cause the fallback. */
+    private static final long PATIENCE_NANOS = Duration.ofMinutes(1).toNanos();
 
     /** Connection tests may name any server. */
     private static final int MAX_SERVERS = 1_024;
 
-    /** The counts start again with each accepted MQTT 5 connection. */
-    private static final class Evidence {
-        boolean acceptedV5;
-        int unansweredV5;
-        int onlyV4Accepted;
-        int probesToSkip;
+    private static final class Server {
+        /** Null while unknown. */
+        @Nullable
+        ProtocolVersion version;
+
+        /** Since when every attempt has succeeded with MQTT 3.1.1 only; null if the last one did not. */
+        @Nullable
+        Long onlyV4SinceNanos;
+
+        boolean ignoredV5;
     }
 
-    private final Map<ServerAddress, Evidence> leastRecentFirst = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<ServerAddress, Server> leastRecentFirst = new LinkedHashMap<>(16, 0.75f, true);
+    private @Nullable VersionStore store;
 
-    private Evidence of(ServerAddress server) {
-        Evidence evidence = leastRecentFirst.computeIfAbsent(server, any -> new Evidence());
+    public synchronized void storeIn(VersionStore store) {
+        this.store = store;
+    }
+
+    private Server of(ServerAddress address) {
+        Server server = leastRecentFirst.computeIfAbsent(address, any -> new Server());
         if (leastRecentFirst.size() > MAX_SERVERS) {
             leastRecentFirst.remove(leastRecentFirst.keySet().iterator().next());
         }
-        return evidence;
+        return server;
     }
 
-    synchronized void acceptedV5(ServerAddress server) {
-        leastRecentFirst.remove(server);
-        of(server).acceptedV5 = true;
-    }
-
-    /** The server has answered that it does not support MQTT 5. */
-    synchronized void refusedV5(ServerAddress server) {
-        leastRecentFirst.remove(server);
-    }
-
-    /** An MQTT 5 CONNECT got no response within the connect timeout. */
-    synchronized void unansweredV5(ServerAddress server) {
-        of(server).unansweredV5++;
-    }
-
-    /** MQTT 3.1.1 has failed too, so the version does not explain the silence. */
-    synchronized void failedV4(ServerAddress server) {
-        Evidence evidence = of(server);
-        evidence.unansweredV5 = 0;
-        evidence.probesToSkip = evidence.acceptedV5 ? ATTEMPTS_WITHOUT_PROBE : 0;
-    }
-
-    /** The server has closed an MQTT 5 connection without a response. Returns whether to check if it accepts MQTT 3.1.1. */
-    synchronized boolean closedV5(ServerAddress server) {
-        Evidence evidence = of(server);
-        if (evidence.probesToSkip == 0) {
-            return true;
+    /** Begins a negotiation. Returns whether the last MQTT 5 CONNECT got no response, for which the version may be to blame. */
+    synchronized boolean begin(ServerAddress address) {
+        Server server = of(address);
+        if (server.version == null && store != null) {
+            store.load(address, stored -> restore(server, stored));
         }
-        evidence.probesToSkip--;
-        return false;
+        return server.ignoredV5 && server.version != ProtocolVersion.V5;
     }
 
-    synchronized boolean mayIgnoreV5(ServerAddress server) {
-        Evidence evidence = of(server);
-        return evidence.unansweredV5 >= (evidence.acceptedV5 ? ATTEMPTS_TO_FORGET : 1);
+    private synchronized void restore(Server server, ProtocolVersion stored) {
+        if (server.version == null) {
+            server.version = stored;
+        }
+    }
+
+    synchronized boolean hasAcceptedV5(ServerAddress address) {
+        return of(address).version == ProtocolVersion.V5;
+    }
+
+    synchronized void established(ServerAddress address, ProtocolVersion version) {
+        Server server = of(address);
+        if (server.version != version && store != null) {
+            store.save(address, version);
+        }
+        server.version = version;
+    }
+
+    /** An attempt has failed without any sign that MQTT 3.1.1 would work. */
+    synchronized void failed(ServerAddress address, boolean ignoredV5) {
+        Server server = of(address);
+        server.onlyV4SinceNanos = null;
+        server.ignoredV5 = ignoredV5;
     }
 
     /** The server has accepted MQTT 3.1.1, and then failed MQTT 5 without a reason. Returns whether to fall back. */
-    synchronized boolean onlyV4Accepted(ServerAddress server) {
-        Evidence evidence = of(server);
-        evidence.acceptedV5 = evidence.acceptedV5 && ++evidence.onlyV4Accepted < ATTEMPTS_TO_FORGET;
-        return !evidence.acceptedV5;
+    synchronized boolean onlyV4Accepted(ServerAddress address, long nowNanos) {
+        Server server = of(address);
+        if (server.onlyV4SinceNanos == null) {
+            server.onlyV4SinceNanos = nowNanos;
+        }
+        if (server.version == null && nowNanos - server.onlyV4SinceNanos >= PATIENCE_NANOS) {
+            established(address, ProtocolVersion.V4);
+        }
+        return server.version == ProtocolVersion.V4;
     }
 }

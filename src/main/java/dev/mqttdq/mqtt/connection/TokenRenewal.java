@@ -131,11 +131,6 @@ final class TokenRenewal extends ChannelInboundHandlerAdapter {
 
     /** A connection that ends during a re-authentication says nothing about the messages in flight. */
     RemoteException explain(RemoteException reason) {
-        return offered == null
-                ? reason
-                : new RemoteException(
-                                reason.reason(),
-                                "re-authentication with the new auth_data_file failed: " + reason.getMessage())
-                        .ofOthers();
+        return offered == null ? reason : reason.duringReauthentication();
     }
 }

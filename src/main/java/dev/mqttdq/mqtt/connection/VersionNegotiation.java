@@ -30,18 +30,21 @@ final class VersionNegotiation {
     private final ProtocolVersion configured;
     private final ServerAddress server;
     private final ServerVersions known;
+    private final boolean test;
+    private boolean ignoredV5;
     private Step step;
     private int retries;
 
     VersionNegotiation(ConnectionSettings settings, ServerVersions known) {
         this.known = known;
+        test = settings.options().has(ConnectionOptions.Feature.TEST);
         configured = settings.version();
         server = settings.server();
         if (!settings.options().has(ConnectionOptions.Feature.VERSION_FALLBACK)) {
             step = Step.FIXED;
         } else {
             // Silence takes the whole connect timeout, so the negotiation continues in a later attempt.
-            step = known.mayIgnoreV5(server) ? Step.PROBE_V4 : Step.TRY_V5;
+            step = known.begin(server) ? Step.PROBE_V4 : Step.TRY_V5;
         }
     }
 
@@ -55,9 +58,14 @@ final class VersionNegotiation {
         return step == Step.RETRY_V5;
     }
 
-    /** Whether the attempt ends only because the server has accepted MQTT 5 before. */
-    boolean withholdsFallback() {
-        return step == Step.RETRY_V5 && retries == V5_RETRIES;
+    /** Why an attempt without a CONNACK does not fall back, as a suffix for its error; empty if that is not the reason. */
+    String whyNoFallback() {
+        if ((step == Step.TRY_V5 || step == Step.RETRY_V5) && known.hasAcceptedV5(server)) {
+            return "; the server supported MQTT 5 before, so there is no fallback to 3.1.1 (if it no longer does, set proto_ver = v4)";
+        }
+        return step == Step.RETRY_V5 && retries == V5_RETRIES
+                ? "; the server accepts only MQTT 3.1.1, which is used if that lasts for a minute"
+                : "";
     }
 
     /** The broker has accepted the CONNECT. Returns whether to use this connection; otherwise the negotiation needs another. */
@@ -67,7 +75,7 @@ final class VersionNegotiation {
             return false;
         }
         if (version() == ProtocolVersion.V5) {
-            known.acceptedV5(server);
+            record(ProtocolVersion.V5);
         }
         return true;
     }
@@ -77,21 +85,21 @@ final class VersionNegotiation {
      *
      * @param code the CONNACK reason code, or 0 if there was no response
      */
-    boolean rejected(int code) {
+    boolean rejected(int code, long nowNanos) {
         if ((step != Step.TRY_V5 && step != Step.RETRY_V5)
                 || (code >= ReasonCodes.FIRST_ERROR && !ReasonCodes.isUnsupportedVersion(code))) {
             return false;
         }
         if (ReasonCodes.isUnsupportedVersion(code)) {
-            known.refusedV5(server);
+            record(ProtocolVersion.V4);
             step = Step.USE_V4;
         } else if (step == Step.TRY_V5) {
-            if (!known.closedV5(server)) {
+            if (known.hasAcceptedV5(server)) {
                 return false;
             }
             step = Step.PROBE_V4;
         } else if (++retries == V5_RETRIES) {
-            if (!known.onlyV4Accepted(server)) {
+            if (!test && !known.onlyV4Accepted(server, nowNanos)) {
                 return false;
             }
             step = Step.USE_V4;
@@ -101,15 +109,19 @@ final class VersionNegotiation {
 
     /** The connect timeout has expired with a CONNECT unanswered. */
     void unanswered() {
-        if (step == Step.TRY_V5) {
-            known.unansweredV5(server);
-        }
+        ignoredV5 = step == Step.TRY_V5;
     }
 
     /** The connection or the attempt has failed, for any reason. */
     void failed() {
-        if (step == Step.PROBE_V4) {
-            known.failedV4(server);
+        if (step == Step.PROBE_V4 || step == Step.TRY_V5) {
+            known.failed(server, ignoredV5);
+        }
+    }
+
+    private void record(ProtocolVersion version) {
+        if (!test) {
+            known.established(server, version);
         }
     }
 }

@@ -10,6 +10,7 @@ public final class ReasonCodes {
     public static final int SESSION_TAKEN_OVER = 0x8e;
     public static final int PACKET_ID_IN_USE = 0x91;
     public static final int PACKET_ID_NOT_FOUND = 0x92;
+    public static final int PACKET_TOO_LARGE = 0x95;
 
     private static final Map<Integer, String> V5 = Map.ofEntries(
             Map.entry(0x80, "unspecified error"),
@@ -59,7 +60,14 @@ public final class ReasonCodes {
     private static final Set<Integer> OF_THE_BROKER =
             Set.of(0x88, 0x89, 0x8b, 0x8d, 0x8e, 0x96, 0x97, 0x98, 0x9c, 0x9d, 0x9f, 0xa0);
 
+    private static final Set<Integer> DEFECTS = Set.of(0x90, PACKET_TOO_LARGE, 0x99, 0x9a, 0x9b);
+
     private ReasonCodes() {}
+
+    /** Whether a DISCONNECT with this code names a defect of a message: its topic, size, format, retain flag or QoS. */
+    public static boolean namesDefect(int code) {
+        return DEFECTS.contains(code);
+    }
 
     /** Whether a DISCONNECT with this code may be about a message that was sent. */
     static boolean mayMeanAMessage(int code) {

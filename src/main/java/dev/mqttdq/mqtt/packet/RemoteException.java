@@ -34,10 +34,9 @@ public class RemoteException extends RuntimeException {
         CLOSED,
         RESET,
         KEEP_ALIVE,
-        SUBSCRIBING,
-        OTHER_PUBLISHER,
+
         OWN_RECONNECT,
-        EXPLAINED,
+        REAUTHENTICATION,
         SESSION_CHECK,
         NOT_LISTENING,
         UNANSWERED_CONNECT
@@ -46,13 +45,19 @@ public class RemoteException extends RuntimeException {
     private final Reason reason;
     private final int code;
     private final Kind kind;
+    private final transient @Nullable Disconnect disconnect;
 
     public RemoteException(Reason reason, String message) {
         this(reason, 0, message, Kind.OTHER);
     }
 
     private RemoteException(Reason reason, int code, String message, Kind kind) {
+        this(reason, code, message, kind, null);
+    }
+
+    private RemoteException(Reason reason, int code, String message, Kind kind, @Nullable Disconnect disconnect) {
         super(message);
+        this.disconnect = disconnect;
         this.reason = reason;
         this.code = code;
         this.kind = kind;
@@ -72,7 +77,7 @@ public class RemoteException extends RuntimeException {
                 Reason.CONNECTION_LOST,
                 code,
                 "disconnected by the broker with " + ReasonCodes.describe(code),
-                ReasonCodes.mayMeanAMessage(code) ? Kind.CLOSED : Kind.OTHER);
+                Kind.CLOSED);
     }
 
     public static RemoteException connectionLost(Throwable cause) {
@@ -121,9 +126,13 @@ public class RemoteException extends RuntimeException {
         return new RemoteException(reason, code, String.valueOf(getMessage()), Kind.UNANSWERED_CONNECT);
     }
 
-    /** A close by the peer whose cause is known, so that neither a message nor another client is blamed for it. */
-    public static RemoteException explainedClose(String cause) {
-        return new RemoteException(Reason.CONNECTION_LOST, 0, "connection lost: " + cause, Kind.EXPLAINED);
+    /** This failure while a new token awaited its response, which says nothing about the messages in flight. */
+    public RemoteException duringReauthentication() {
+        return new RemoteException(
+                reason,
+                0,
+                "re-authentication with the new auth_data_file failed: " + getMessage(),
+                Kind.REAUTHENTICATION);
     }
 
     /** Whether the failed attempt may have started a new, empty session, which the next CONNACK would report as present. */
@@ -150,39 +159,40 @@ public class RemoteException extends RuntimeException {
         return code;
     }
 
-    /** This failure as reported to a user of a shared connection whose message was not the only one in flight. */
-    public RemoteException ofOthers() {
-        return isOwnReconnect() || kind == Kind.EXPLAINED
-                ? this
-                : new RemoteException(reason, code, String.valueOf(getMessage()), Kind.OTHER_PUBLISHER);
+    /** This failure as the end of an accepted connection. */
+    public RemoteException with(Disconnect facts) {
+        String filter = facts.subscribing();
+        String suffix = disconnect == null && filter != null ? " while subscribing to " + Printable.of(filter) : "";
+        return new RemoteException(reason, code, getMessage() + suffix, kind, facts);
     }
 
-    /** Whether another user of a shared connection may have caused it. */
-    public boolean isOfOthers() {
-        return kind == Kind.OTHER_PUBLISHER;
+    /** Null unless an accepted connection has failed by itself. */
+    public @Nullable Disconnect disconnect() {
+        return disconnect;
+    }
+
+    public Disconnect.Closer closer() {
+        return switch (kind) {
+            case CLOSED -> Disconnect.Closer.PEER;
+            case RESET -> Disconnect.Closer.PEER_WITH_RESET;
+            default -> Disconnect.Closer.THIS_SIDE;
+        };
     }
 
     /** Whether the peer closed the connection, possibly in reaction to a message. */
     public boolean isHangUp() {
-        return kind == Kind.CLOSED || kind == Kind.RESET;
-    }
-
-    /** This failure on a connection with an unanswered SUBSCRIBE, which is a likelier cause than a message or the client ID. */
-    public RemoteException whileSubscribing(String filter) {
-        return isHangUp()
-                ? new RemoteException(
-                        reason, code, getMessage() + " while subscribing to " + Printable.of(filter), Kind.SUBSCRIBING)
-                : this;
+        return closer() != Disconnect.Closer.THIS_SIDE && ReasonCodes.mayMeanAMessage(code);
     }
 
     /** Whether the peer closed the connection instead of answering a SUBSCRIBE. */
     public boolean mayRefuseSubscription() {
-        return kind == Kind.SUBSCRIBING;
+        return isHangUp() && disconnect != null && disconnect.subscribing() != null;
     }
 
     /** Whether the broker disconnected for a known reason of its own, such as a quota or a shutdown. */
     public boolean isBrokerFault() {
-        return kind == Kind.EXPLAINED || (reason == Reason.CONNECTION_LOST && !ReasonCodes.mayMeanAMessage(code));
+        return kind == Kind.REAUTHENTICATION
+                || (reason == Reason.CONNECTION_LOST && !ReasonCodes.mayMeanAMessage(code));
     }
 
     /** Whether the acknowledgement timeout or the keep-alive expired. */

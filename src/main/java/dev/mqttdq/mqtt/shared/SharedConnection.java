@@ -3,7 +3,6 @@ package dev.mqttdq.mqtt.shared;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionSettings;
-import dev.mqttdq.mqtt.IsolationTurns;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.connection.ServerVersions;
@@ -12,6 +11,7 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
 import io.netty.channel.EventLoop;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,13 +33,12 @@ public final class SharedConnection {
     /** Status messages that are only being reconfigured register their will again within this time. */
     private static final long WILL_REMOVAL_SECONDS = 5;
 
-    final IsolationTurns isolationTurns = new IsolationTurns();
-
     private final Platform platform;
     private final TargetResolver resolver;
     private final ServerVersions versions;
     private final EventLoop thread;
     private final Set<ConnectionUser> users = new LinkedHashSet<>();
+    private final List<Runnable> bystanders = new ArrayList<>();
     /** The members that know that the broker has started a new session; null if it has not. */
     private @Nullable Set<String> informed;
 
@@ -118,6 +117,10 @@ public final class SharedConnection {
         }
     }
 
+    void whenReopened(Runnable task) {
+        bystanders.add(task);
+    }
+
     void leave(ConnectionUser user) {
         if (!users.remove(user)) {
             return;
@@ -146,9 +149,8 @@ public final class SharedConnection {
         current.discard().abort();
         user.left();
         notifyUsers(new RemoteException(
-                        RemoteException.Reason.CONNECTION_LOST,
-                        "connection lost: another user of the shared connection timed out or failed")
-                .ofOthers());
+                RemoteException.Reason.CONNECTION_LOST,
+                "connection lost: another user of the shared connection timed out or failed"));
     }
 
     /** Returns false once for each member after the broker has started a new session. */
@@ -204,7 +206,8 @@ public final class SharedConnection {
             ticks = thread.scheduleWithFixedDelay(
                     () -> session.tick(accepted.awaitsResponse()), 1, 1, TimeUnit.SECONDS);
             List.copyOf(users).forEach(user -> user.connected(accepted, session, limits));
-            isolationTurns.reopened();
+            bystanders.forEach(Runnable::run);
+            bystanders.clear();
         }
 
         @Override

@@ -1,14 +1,13 @@
 package dev.mqttdq.mqtt.shared;
 
 import dev.mqttdq.mqtt.ConnectionListener;
-import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
-import dev.mqttdq.mqtt.IsolationTurns;
 import dev.mqttdq.mqtt.PublishExchange;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.connection.PublishWindow;
 import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Suback;
@@ -43,24 +42,11 @@ public final class SharedPublisher extends ConnectionUser implements PublishingC
         listener.connected(this, session.isPersistent() ? connack.withoutQos2() : connack);
     }
 
-    /** Only a message that was alone on the connection can be blamed for its end. */
     @Override
     void disconnected(RemoteException reason) {
-        BrokerConnection last = connection;
         connection = null;
-        if (last != null) {
-            shared.isolationTurns.closed(last.window().inflight());
-        }
-        listener.disconnected(mayBeOfOthers(last) ? reason.ofOthers() : reason);
-    }
-
-    private boolean mayBeOfOthers(@Nullable BrokerConnection last) {
-        if (last != null && last.window().isAlone(sender)) {
-            return false;
-        }
-        // Users of the same client ID need the plain cause of an idle connection's end, to detect a takeover.
-        return !settings.options().has(ConnectionOptions.Feature.SHARE_CLIENT_ID)
-                || (last != null && !last.window().isIdle());
+        Disconnect facts = reason.disconnect();
+        listener.disconnected(facts == null ? reason : reason.with(facts.withOwnPublishes(sender.inflight())));
     }
 
     @Override
@@ -124,8 +110,8 @@ public final class SharedPublisher extends ConnectionUser implements PublishingC
     }
 
     @Override
-    public IsolationTurns isolationTurns() {
-        return shared.isolationTurns;
+    public void whenReopened(Runnable task) {
+        shared.execute(() -> shared.whenReopened(task));
     }
 
     @Override

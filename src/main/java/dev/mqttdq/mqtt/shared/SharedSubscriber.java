@@ -69,13 +69,10 @@ public final class SharedSubscriber extends ConnectionUser implements Subscribin
         session.join(this);
     }
 
-    /** While messages were in flight, the close may be a reaction to one, and is no sign of a client ID conflict. */
     @Override
     void disconnected(RemoteException reason) {
-        Attachment last = attachment;
         attachment = null;
-        boolean own = last == null || last.connection.window().isIdle() || reason.mayRefuseSubscription();
-        listener.disconnected(own ? reason : reason.ofOthers());
+        listener.disconnected(reason);
     }
 
     @Override

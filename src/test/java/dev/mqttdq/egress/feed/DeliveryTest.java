@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.flow.RemoteLinks;
-import dev.mqttdq.egress.flow.RemoteQuota;
-import dev.mqttdq.egress.poison.PoisonIsolation;
+import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.send.MessageSender;
 import dev.mqttdq.egress.send.Sender;
+import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RateLimit;
@@ -38,7 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -62,7 +61,7 @@ class DeliveryTest {
     private final MemoryQueue deadLetters = new MemoryQueue();
     private final PartitionFeed feed = new PartitionFeed(queue, loop, () -> {}, network.held(), () -> settings);
     private final PartitionFeeds feeds = new PartitionFeeds(List.of(queue), any -> feed);
-    private final PoisonIsolation isolation = new PoisonIsolation(feeds, new AtomicLong(), new RemoteQuota(), 0);
+
     private final ConnectorContext context = new ConnectorContext(
             new ClientRuntime(loop, network, () -> Instant.EPOCH),
             (message, timeout) -> true,
@@ -80,10 +79,9 @@ class DeliveryTest {
             new ConnectionLog("b", () -> 0),
             new RepeatedWarning(() -> 0),
             new RepeatedWarning(() -> 0),
-            new AtomicLong(),
-            new RemoteQuota());
+            new HangUpPolicy("b", new BackOff(network.random()), 0));
     private final MessageSender sender = new MessageSender(
-            new Sender.Parts(context, loop, feeds, isolation, new CoalescedTask(loop, feed::recordPublished), () -> {}),
+            new Sender.Parts(context, loop, feeds, new CoalescedTask(loop, feed::recordPublished), () -> {}),
             settings,
             new RateLimit(0));
 

@@ -81,7 +81,7 @@ class VersionFallbackTest implements ConnectionListener<PublishingConnection> {
 
     @ParameterizedTest
     @EnumSource(names = {"CLOSE", "IGNORE"})
-    void fallsBackIfTheServerHasLostMqtt5ForGood(Response toMqtt5) {
+    void aServerThatSupportedMqtt5IsNeverDowngradedWithoutARefusal(Response toMqtt5) {
         connect();
         rejectMqtt5(toMqtt5);
 
@@ -90,7 +90,9 @@ class VersionFallbackTest implements ConnectionListener<PublishingConnection> {
         for (int minute = 0; minute < 60 && versions.size() < 2; minute++) {
             remote.runFor(Duration.ofMinutes(1));
         }
-        assertThat(versions).containsExactly(V5, V4);
+
+        assertThat(versions).containsExactly(V5);
+        assertThat(failures).last().asString().contains("set proto_ver = v4");
     }
 
     @Test

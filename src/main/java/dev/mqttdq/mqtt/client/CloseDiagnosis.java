@@ -1,0 +1,155 @@
+package dev.mqttdq.mqtt.client;
+
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.packet.Disconnect;
+import dev.mqttdq.mqtt.packet.ReasonCodes;
+import java.time.Duration;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes a client's repeated disconnects for the operator, as a pure function of the recent ones at its broker. The
+ * result is at best a guess, so no delivery decision may depend on it.
+ */
+final class CloseDiagnosis {
+    static final String CONFLICT = "client_id_conflict";
+    static final Duration PERIOD = Duration.ofMinutes(5);
+
+    private static final int CLOSES_FOR_PATTERN = 3;
+    private static final int CLOSES_FOR_REPORT = 5;
+
+    /** Longer than the longest reconnect delay of a competing client. */
+    static final Duration SHORT_LIVED = Duration.ofSeconds(90);
+
+    /** A client with the same ID that reconnects at once also causes regular closes. */
+    private static final Duration MIN_TIMER = Duration.ofMillis(3_500);
+
+    private static final long SIMULTANEOUS_NANOS = Duration.ofMillis(20).toNanos();
+    private static final Pattern WITH_SITE_ID = Pattern.compile("dq-[0-9a-f]{8}-.*");
+
+    /**
+     * @param afterOutage whether the broker was unreachable shortly before this connection
+     * @param besideOwnConnect whether this service was opening another connection with the same credentials
+     */
+    record Close(long atNanos, Disconnect facts, boolean afterOutage, boolean besideOwnConnect) {}
+
+    private CloseDiagnosis() {}
+
+    /**
+     * Returns the warning for the client of the last close, or null.
+     *
+     * @param closes oldest first
+     * @param limited whether the broker is proven to allow only one connection
+     */
+    static @Nullable LinkWarning of(BrokerSettings broker, List<Close> closes, boolean limited) {
+        Close last = closes.get(closes.size() - 1);
+        String clientId = last.facts.clientId();
+        if (last.facts.code() == ReasonCodes.SESSION_TAKEN_OVER && !last.besideOwnConnect) {
+            String hint = WITH_SITE_ID.matcher(clientId).matches()
+                    ? "; a disk image may have been cloned with its site-id file, so give this site its own node name"
+                    : "";
+            return conflict("session taken over: ", clientId, hint);
+        }
+        List<Close> own = closes.stream()
+                .filter(close -> close.facts.clientId().equals(clientId))
+                .toList();
+        if (own.size() < CLOSES_FOR_PATTERN) {
+            return null;
+        }
+        List<Close> series = own.subList(own.size() - CLOSES_FOR_PATTERN, own.size());
+        List<Close> recent = own.stream()
+                .filter(close -> last.atNanos - close.atNanos <= PERIOD.toNanos())
+                .toList();
+        if (limited && series.stream().allMatch(Close::besideOwnConnect)) {
+            return new LinkWarning(
+                    "connections_displaced",
+                    broker.called()
+                            + " allows one connection for these credentials, and several source sessions keep displacing each other",
+                    "Set " + broker.key() + ".clientid, so that all bridges subscribe in one session",
+                    true);
+        }
+        if (series.stream().allMatch(close -> close.facts.mayBeTakeover() && close.facts.hadNothingInFlight())) {
+            if (isTimer(series, Disconnect::idle)) {
+                return idleTimeout(broker, seconds(last.facts.idle()));
+            }
+            if (looksLikeTakeover(series) && !areOftenSimultaneous(recent, closes)) {
+                return conflict(
+                        "the connection was " + observed(recent)
+                                + ", with nothing in flight; unless the broker, a proxy or the link is failing, ",
+                        clientId,
+                        "");
+            }
+        }
+        return recent.size() < CLOSES_FOR_REPORT
+                ? null
+                : new LinkWarning(
+                        LinkWarning.FREQUENT_DISCONNECTS,
+                        "a connection to " + broker.called() + " was " + observed(recent),
+                        "Check the link, and the broker's log for the client ID '" + Printable.of(clientId) + "'");
+    }
+
+    /** Unlike a competitor, a maximum connection age is regular. */
+    private static boolean looksLikeTakeover(List<Close> series) {
+        return series.stream()
+                        .allMatch(close -> close.facts.closer() == Disconnect.Closer.PEER
+                                && !close.afterOutage
+                                && !close.besideOwnConnect
+                                && close.facts.lifetime().compareTo(SHORT_LIVED) <= 0)
+                && !isTimer(series, Disconnect::lifetime);
+    }
+
+    /** A failing broker or proxy closes all connections at once. */
+    private static boolean areOftenSimultaneous(List<Close> own, List<Close> all) {
+        long simultaneous = own.stream()
+                .filter(close -> all.stream()
+                        .anyMatch(other ->
+                                Math.abs(other.atNanos - close.atNanos) <= SIMULTANEOUS_NANOS && !other.equals(close)))
+                .count();
+        return 4 * simultaneous > own.size();
+    }
+
+    /** A timer is precise, unlike the jittered back-off of a client with the same ID. */
+    private static boolean isTimer(List<Close> series, Function<Disconnect, Duration> time) {
+        LongSummaryStatistics millis = series.stream()
+                .mapToLong(close -> time.apply(close.facts).toMillis())
+                .summaryStatistics();
+        return millis.getMin() >= MIN_TIMER.toMillis()
+                && millis.getMax() - millis.getMin() <= Math.max(300, millis.getMin() / 50);
+    }
+
+    private static String observed(List<Close> recent) {
+        LongSummaryStatistics lifetimes = recent.stream()
+                .mapToLong(close -> seconds(close.facts.lifetime()))
+                .summaryStatistics();
+        return "closed %d times in %d minutes, after %s%d s"
+                .formatted(
+                        recent.size(),
+                        PERIOD.toMinutes(),
+                        lifetimes.getMin() == lifetimes.getMax() ? "" : lifetimes.getMin() + " to ",
+                        lifetimes.getMax());
+    }
+
+    private static long seconds(Duration time) {
+        return time.plusMillis(500).toSeconds();
+    }
+
+    private static LinkWarning conflict(String evidence, String clientId, String hint) {
+        return new LinkWarning(
+                CONFLICT,
+                evidence + "another client uses the same client ID '" + Printable.of(clientId) + "'" + hint,
+                "Give each site its own clientid_prefix");
+    }
+
+    private static LinkWarning idleTimeout(BrokerSettings broker, long seconds) {
+        return new LinkWarning(
+                "idle_timeout",
+                "connections to %s are closed after %d s without traffic, probably by the idle timeout of a proxy, a firewall or the broker"
+                        .formatted(broker.called(), seconds),
+                "Set keepalive_s below %d in %s and its bridges, or raise the timeout. If that does not help, check for another client with the same client ID"
+                        .formatted(seconds, broker.key()));
+    }
+}

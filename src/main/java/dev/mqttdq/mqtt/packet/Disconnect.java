@@ -1,0 +1,55 @@
+package dev.mqttdq.mqtt.packet;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The facts of an accepted connection's end, without any guess at the cause.
+ *
+ * @param code of the broker's DISCONNECT; 0 for none
+ * @param idle the time since the last packet in either direction
+ * @param ownPublishes the messages in flight of the user that receives this report
+ * @param foreignPublishes those of the other users of a shared connection
+ * @param subscribing the filter of the oldest unanswered SUBSCRIBE; null for none
+ */
+public record Disconnect(
+        String clientId,
+        Closer closer,
+        int code,
+        Duration lifetime,
+        Duration idle,
+        int ownPublishes,
+        int foreignPublishes,
+        @Nullable String subscribing) {
+    /** The peer may be the broker or anything in front of it. */
+    public enum Closer {
+        /** With a TCP FIN or a DISCONNECT. */
+        PEER,
+        PEER_WITH_RESET,
+        /** After a timeout or an error. */
+        THIS_SIDE
+    }
+
+    /** As seen by a user of a shared connection that had this many of the messages in flight. */
+    public Disconnect withOwnPublishes(int own) {
+        return new Disconnect(clientId, closer, code, lifetime, idle, own, publishes() - own, subscribing);
+    }
+
+    public int publishes() {
+        return ownPublishes + foreignPublishes;
+    }
+
+    public boolean hadNothingInFlight() {
+        return publishes() == 0 && subscribing == null;
+    }
+
+    /** Whether one message of this user was the only request in flight. */
+    public boolean hadOneOwnPublish() {
+        return ownPublishes == 1 && foreignPublishes == 0 && subscribing == null;
+    }
+
+    /** Whether the peer closed it without a reason, or for another connection. */
+    public boolean mayBeTakeover() {
+        return closer != Closer.THIS_SIDE && (code == 0 || code == ReasonCodes.SESSION_TAKEN_OVER);
+    }
+}
