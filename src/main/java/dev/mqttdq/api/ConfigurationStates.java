@@ -1,8 +1,9 @@
 package dev.mqttdq.api;
 
 import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.reload.ConfigurationService;
-import dev.mqttdq.mqtt.transport.Certificates;
+import java.util.List;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
@@ -17,8 +18,11 @@ public interface ConfigurationStates {
     class InForce {
 
         @Bean
-        ConfigurationStates configurationStates(ConfigurationService service, Certificates certificates) {
-            return () -> service.state().withWarnings(certificates.warnings());
+        ConfigurationStates configurationStates(ConfigurationService service, List<RuntimeWarnings> sources) {
+            return () -> service.state()
+                    .withWarnings(sources.stream()
+                            .flatMap(source -> source.warnings().stream())
+                            .toList());
         }
     }
 }

@@ -9,11 +9,13 @@ import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.config.reload.DeploymentCheck;
+import dev.mqttdq.config.source.ConfigFile;
 import dev.mqttdq.config.validation.CredentialFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.slf4j.event.Level;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -62,6 +64,9 @@ final class CheckCommand implements Callable<Integer> {
             throw CommandFailure.invalid(file, e);
         }
         List<Notice> notices = new ArrayList<>(configuration.notices());
+        if (new ConfigFile(file).tree().isEmpty()) {
+            notices.add(new Notice(Level.WARN, file + ConfigFile.IS_EMPTY));
+        }
         notices.addAll(CredentialFiles.check(configuration));
         report(notices, terminal);
         configuration.notes().forEach(note -> terminal.err().println("note: " + note));

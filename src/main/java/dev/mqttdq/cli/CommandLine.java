@@ -61,6 +61,7 @@ public final class CommandLine {
             "messages",
             "queues",
             "fleet",
+            "site",
             "top",
             "tail",
             "verify",
@@ -146,6 +147,7 @@ public final class CommandLine {
                 new picocli.CommandLine(new MessagesCommand(terminal)).addSubcommand(new ReplayCommand(terminal));
             case "queues" -> new QueuesCommand(terminal);
             case "fleet" -> new FleetCommand(terminal);
+            case "site" -> new SiteCommand(terminal);
             case "top" -> new TopCommand(terminal);
             case "tail" -> new TailCommand(terminal);
             case "verify" -> new VerifyCommand(terminal);

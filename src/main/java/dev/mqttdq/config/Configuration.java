@@ -11,6 +11,7 @@ import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.settings.TrafficSettings;
 import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.Records;
+import dev.mqttdq.config.value.SitePlaceholders;
 import jakarta.validation.constraints.Pattern;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -76,6 +77,13 @@ public record Configuration(
     /** The risky defaults in use, one line each. Unlike {@link #notices}, they are not warnings. */
     public List<String> notes() {
         return RiskyDefaults.of(this);
+    }
+
+    /** Whether the node name distinguishes this site from others. */
+    public boolean publishesNodeName() {
+        return templates.values().stream().anyMatch(value -> value.toString().contains(SitePlaceholders.NODE))
+                || (notifying.topic().contains(SitePlaceholders.NODE)
+                        && notifying.at().stream().anyMatch(remotes::containsKey));
     }
 
     /** The value for display. If it came from a variable, which may hold a secret, this is the variable's name instead. */

@@ -61,10 +61,10 @@ public final class JsonStateFile<T> {
         return Optional.ofNullable(stored);
     }
 
-    /** Replaces the file atomically and durably, unless it already has this content. */
-    public void write(T content) {
+    /** Replaces the file atomically and durably, unless it already has this content. Returns whether it has now. */
+    public boolean write(T content) {
         if (newer || content.equals(stored)) {
-            return;
+            return !newer;
         }
         ObjectNode json = JSON.createObjectNode().put("version", version).setAll(JSON.<ObjectNode>valueToTree(content));
         try {
@@ -76,6 +76,19 @@ public final class JsonStateFile<T> {
                 log.warn("Cannot write {} ({}); retrying. Check free space and permissions", path, e.toString());
             }
             failing = true;
+        }
+        return !failing;
+    }
+
+    /** Removes content that must not be read again. */
+    public void delete() {
+        if (stored != null) {
+            stored = null;
+            try {
+                Disk.REAL.delete(path);
+            } catch (IOException e) {
+                log.warn("Cannot delete the outdated {} ({}); check its permissions", path, e.toString());
+            }
         }
     }
 }

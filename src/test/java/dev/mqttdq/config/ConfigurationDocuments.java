@@ -35,7 +35,14 @@ final class ConfigurationDocuments {
                     "",
                     "Configuration file in HOCON, JSON or YAML. Changes to its content are hot-reloaded."),
             new ServiceProperty("data-dir", "./data", "Directory for messages and state files."),
-            new ServiceProperty("node-name", "", "Name of this instance. Defaults to the host name."),
+            new ServiceProperty(
+                    "node-name",
+                    "",
+                    "Name of this instance. Defaults to the host name. A generated host name, such as a container ID, does not replace the name in the data directory."),
+            new ServiceProperty(
+                    "require-valid-config",
+                    "false",
+                    "Whether an invalid configuration prevents every start. Otherwise the service starts from the last good one."),
             new ServiceProperty("viewer.username", "", "User name of the read-only account for the web UI and API."),
             new ServiceProperty(
                     "viewer.password", "", "Password or password hash of the read-only account. Empty disables it."),

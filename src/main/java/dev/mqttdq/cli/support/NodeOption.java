@@ -8,7 +8,10 @@ import picocli.CommandLine.Option;
 public final class NodeOption {
 
     // picocli interpolates ${...} unless the dollar sign is doubled.
-    @Option(names = "--node", paramLabel = "NAME", description = "Value of $${node} (default: the host name).")
+    @Option(
+            names = "--node",
+            paramLabel = "NAME",
+            description = "Value of $${node} (default: MQTT_DQ_NODE_NAME, or the host name).")
     @Nullable
     String name;
 

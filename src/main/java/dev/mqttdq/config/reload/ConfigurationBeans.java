@@ -16,6 +16,7 @@ import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.cloud.context.refresh.ContextRefresher;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -35,6 +36,30 @@ public class ConfigurationBeans {
                 loader,
                 Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "configuration")),
                 Clock.systemUTC());
+    }
+
+    /** Before any bridge connects, and not in a run that only records a class-data archive. */
+    @Bean
+    SmartLifecycle configurationSaving(ConfigurationService configurations) {
+        return new SmartLifecycle() {
+            @Override
+            public void start() {
+                configurations.startSaving();
+            }
+
+            @Override
+            public void stop() {}
+
+            @Override
+            public boolean isRunning() {
+                return false;
+            }
+
+            @Override
+            public int getPhase() {
+                return Integer.MIN_VALUE;
+            }
+        };
     }
 
     @Bean

@@ -7,22 +7,23 @@ import dev.mqttdq.config.binding.SettingsReader;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.SiteValues;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.site.HostName;
+import dev.mqttdq.config.site.SiteIdentity;
 import dev.mqttdq.config.source.ConfigFile;
 import dev.mqttdq.config.source.ConfigMapSnapshot;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.ConfigMaps;
+import dev.mqttdq.config.source.LastGoodFile;
 import dev.mqttdq.config.source.SpringSettings;
 import dev.mqttdq.config.validation.ConfigurationRules;
 import dev.mqttdq.config.validation.LikelyMistakes;
 import dev.mqttdq.config.value.VariableReference;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.AbstractEnvironment;
@@ -40,9 +41,6 @@ import org.springframework.core.env.StandardEnvironment;
  */
 public final class ConfigurationLoader {
 
-    /** A container's ID, and the fallback of {@link #hostName}. */
-    private static final Pattern TRANSIENT_HOST_NAME = Pattern.compile("[0-9a-f]{12}|localhost");
-
     private final ConfigurableEnvironment environment;
     private final ConfigMaps configMaps;
     private final Function<String, @Nullable String> variables;
@@ -50,7 +48,8 @@ public final class ConfigurationLoader {
     private final Optional<ConfigMapVersions> versions;
     private final Path dataDir;
     private final String nodeName;
-    private final SiteId siteId;
+    private final SiteIdentity site;
+    private final Optional<LastGoodFile> lastGood;
     private volatile boolean keepSharedSessions;
 
     /**
@@ -62,7 +61,7 @@ public final class ConfigurationLoader {
         this(environment, variables, false);
     }
 
-    /** The running service's loader, which also stores the site ID in the data directory. */
+    /** The running service's loader, which also keeps the site's identity and the last good file. */
     public static ConfigurationLoader ofService(
             ConfigurableEnvironment environment, Function<String, @Nullable String> variables) {
         return new ConfigurationLoader(environment, variables, true);
@@ -75,14 +74,51 @@ public final class ConfigurationLoader {
         this.variables = variables;
         this.configFile = property(environment, "config-file").map(file -> new ConfigFile(absolute(file)));
         this.dataDir = absolute(property(environment, "data-dir").orElse("./data"));
-        Optional<String> configuredName = property(environment, "node-name");
-        this.nodeName = configuredName.orElseGet(ConfigurationLoader::hostName);
-        boolean isStable = configuredName.isPresent()
-                || !TRANSIENT_HOST_NAME.matcher(nodeName).matches();
-        this.siteId = new SiteId(dataDir, isService, isStable ? nodeName : null);
+        this.site = new SiteIdentity(
+                dataDir,
+                configuredName(),
+                HostName::ofThisMachine,
+                isService ? useOfService() : SiteIdentity.Use.COMMAND);
+        this.nodeName = site.name();
         this.versions = configFile
                 .filter(file -> environment.containsProperty(ConfigMapVersions.NAME))
                 .map(file -> new ConfigMapVersions(file, dataDir));
+        this.lastGood =
+                configFile.filter(file -> isService && versions.isEmpty()).map(file -> new LastGoodFile(file, dataDir));
+    }
+
+    /** The pods of one site share the configured name, so all but pod 0 append the last part of their own. */
+    private @Nullable String configuredName() {
+        String suffix = property(environment, "kubernetes.pod-name")
+                .map(pod -> "-" + pod.substring(pod.lastIndexOf('-') + 1))
+                .filter(part -> !part.equals("-0"))
+                .orElse("");
+        return property(environment, "node-name").map(name -> name + suffix).orElse(null);
+    }
+
+    private SiteIdentity.Use useOfService() {
+        return property(environment, "engine.type")
+                        .map(this::resolve)
+                        .filter("kafka"::equalsIgnoreCase)
+                        .isPresent()
+                ? SiteIdentity.Use.SHARED_STORAGE
+                : SiteIdentity.Use.SERVICE;
+    }
+
+    SiteIdentity site() {
+        return site;
+    }
+
+    /** Present for the service's file, unless that comes from a ConfigMap. */
+    Optional<LastGoodFile> lastGood() {
+        return lastGood;
+    }
+
+    /** Whether an invalid configuration prevents every start. */
+    boolean requiresValidConfig() {
+        return Binder.get(environment)
+                .bind(SpringSettings.PREFIX + ".require-valid-config", Boolean.class)
+                .orElse(false);
     }
 
     /**
@@ -94,14 +130,15 @@ public final class ConfigurationLoader {
         return ofFile(file, null, variables);
     }
 
-    /** The same for the site with this node name; null for this host's name. */
+    /** The same for the site with this node name; null for the name that the service would have. */
     public static Configuration ofFile(Path file, @Nullable String node, Function<String, @Nullable String> variables) {
+        Map<String, Object> properties = new HashMap<>();
+        properties.computeIfAbsent(
+                SpringSettings.PREFIX + ".node-name",
+                key -> node == null ? variables.apply("MQTT_DQ_NODE_NAME") : node);
+        properties.computeIfAbsent(SpringSettings.PREFIX + ".data-dir", key -> variables.apply("MQTT_DQ_DATA_DIR"));
         ConfigurableEnvironment environment = new AbstractEnvironment() {};
-        if (node != null) {
-            environment
-                    .getPropertySources()
-                    .addFirst(new MapPropertySource("node", Map.of(SpringSettings.PREFIX + ".node-name", node)));
-        }
+        environment.getPropertySources().addFirst(new MapPropertySource("site", properties));
         return new ConfigurationLoader(environment, variables).load(new ConfigFile(file).tree());
     }
 
@@ -164,7 +201,11 @@ public final class ConfigurationLoader {
         configMaps.check();
         Map<String, Object> all = new SpringSettings(sources).over(ofFile, findings);
         SettingsReader reader = new SettingsReader(
-                findings, variables, dataDir, new SiteValues(nodeName, () -> siteId.get(findings)), keepSharedSessions);
+                findings,
+                variables,
+                dataDir,
+                new SiteValues(nodeName, () -> site.siteId(findings)),
+                keepSharedSessions);
         Configuration configuration = reader.read(
                 Settings.ALL,
                 all,
@@ -184,7 +225,7 @@ public final class ConfigurationLoader {
                         List.of()));
         ConfigurationRules.check(configuration, findings);
         LikelyMistakes.warn(configuration, findings);
-        siteId.warnIfCloned(findings);
+
         findings.throwIfAny();
         return configuration.with(findings.notices());
     }
@@ -221,14 +262,5 @@ public final class ConfigurationLoader {
 
     private static Path absolute(String path) {
         return Path.of(path).toAbsolutePath().normalize();
-    }
-
-    private static String hostName() {
-        try {
-            return InetAddress.getLocalHost().getHostName();
-        } catch (UnknownHostException e) {
-            // A machine that cannot resolve its own name has no peers, so any name will do.
-            return "localhost";
-        }
     }
 }

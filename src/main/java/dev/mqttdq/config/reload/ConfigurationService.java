@@ -3,24 +3,32 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.NameChange;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
+import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.EngineSettings;
+import dev.mqttdq.config.site.SiteIdentity;
 import dev.mqttdq.config.source.ConfigFile;
+import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.config.source.ConfigMapSnapshot;
 import dev.mqttdq.config.source.ConfigMapVersions;
+import dev.mqttdq.config.source.LastGoodFile;
 import dev.mqttdq.config.value.Records;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
@@ -28,6 +36,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
@@ -47,6 +56,7 @@ public final class ConfigurationService
                 ApplicationListener<EnvironmentChangeEvent>,
                 ApplicationEventPublisherAware,
                 Ordered,
+                RuntimeWarnings,
                 AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ConfigurationService.class);
@@ -66,6 +76,9 @@ public final class ConfigurationService
     private volatile ConfigurationState state;
     private volatile String lastRead = "";
     private volatile boolean holdClusterMode;
+    private volatile boolean saving;
+    private volatile boolean fileIsEmpty;
+    private volatile @Nullable NameChange nameChange;
     /** Whether cluster mode is active only because of {@link #holdClusterMode}. */
     private volatile boolean clusterModeHeld;
 
@@ -89,13 +102,17 @@ public final class ConfigurationService
         Instant now = clock.instant();
         Reload first = new Reload(now, Reload.Outcome.APPLIED, List.of());
         Configuration loaded;
+        Optional<Map<String, Object>> lastGood = lastGoodTree();
+        lastGood.ifPresent(tree -> activeFile = SettingsTree.of(Settings.OF_FILE, tree, new Findings()));
         try {
             loaded = read();
         } catch (InvalidConfigurationException e) {
-            loaded = read(loader.versions().orElseThrow(() -> e).fallback());
+            loaded = fallBack(e, lastGood);
+            // The operator has changed something since, so the fallback must not remove anything.
+            allSourcesRead = false;
             first = new Reload(now, Reload.Outcome.REJECTED, e.problems());
             log.error(
-                    "Configuration rejected; starting with the last good one. Fix the ConfigMap:\n{}",
+                    "Configuration rejected; starting with the last good one. Fix these problems:\n{}",
                     Problem.lines(e.problems()));
         }
         lastPolled = lastRead;
@@ -103,6 +120,8 @@ public final class ConfigurationService
         state = new ConfigurationState(loaded, 1, source, now, first);
         loaded.notices().forEach(Notice::log);
         loaded.notes().forEach(note -> log.info("Note: {}", note));
+        nameChange = loader.site().change();
+        warnings().forEach(log::warn);
         markComplete(allSourcesRead);
         if (loader.configFile().isPresent()) {
             Future<?> unused = thread.scheduleWithFixedDelay(
@@ -111,6 +130,113 @@ public final class ConfigurationService
                     POLL_INTERVAL.toMillis(),
                     TimeUnit.MILLISECONDS);
         }
+    }
+
+    private Optional<Map<String, Object>> lastGoodTree() {
+        try {
+            return loader.versions()
+                    .flatMap(ConfigMapVersions::lastGood)
+                    .map(loader::tree)
+                    .or(() -> loader.lastGood().flatMap(LastGoodFile::text).map(this::parse));
+        } catch (InvalidConfigurationException e) {
+            log.warn("Ignoring the last good configuration, which cannot be parsed:\n{}", Problem.lines(e.problems()));
+            return Optional.empty();
+        }
+    }
+
+    private Map<String, Object> parse(String text) {
+        return ConfigFileFormats.parse(loader.configFile().orElseThrow().name(), text);
+    }
+
+    private Configuration fallBack(InvalidConfigurationException rejection, Optional<Map<String, Object>> lastGood) {
+        if (loader.requiresValidConfig()) {
+            throw rejection;
+        }
+        if (loader.versions().isPresent()) {
+            return read(loader.versions().get().fallback());
+        }
+        Map<String, Object> tree = lastGood.orElseThrow(() -> rejection);
+        try {
+            return loader.load(tree);
+        } catch (InvalidConfigurationException e) {
+            log.error(
+                    "The last good file is invalid too, with the current properties and variables:\n{}",
+                    Problem.lines(e.problems()));
+            throw rejection;
+        }
+    }
+
+    /** Stores the node name and the last good file from now on. Call it once the engine has accepted the data directory. */
+    void startSaving() {
+        saving = true;
+        save();
+    }
+
+    private void save() {
+        if (saving) {
+            loader.site().save();
+            loader.lastGood().ifPresent(LastGoodFile::save);
+        }
+    }
+
+    @Override
+    public @Nullable NameChange nameChange() {
+        return nameChange;
+    }
+
+    /**
+     * Stores and applies the operator's answer.
+     *
+     * @return completes with the obstacle, if there is one
+     */
+    public CompletableFuture<Optional<String>> answerNameChange(NameChange.Answer answer) {
+        return call(() -> {
+            NameChange change = nameChange;
+            if (change == null) {
+                return Optional.of("The node name has not changed");
+            }
+            if (change.answer() == NameChange.Answer.COPIED && answer != change.answer()) {
+                return Optional.of("This site was declared a copy, and has given up the former sessions");
+            }
+            if (state.isRejected()) {
+                return Optional.of("The configuration is rejected; fix it first");
+            }
+            try {
+                loader.site().answer(answer);
+            } catch (IOException e) {
+                return Optional.of("Cannot store the answer (" + e.getMessage() + "); check the data directory");
+            }
+            // The site ID may change, and no session must act on the answer under the former ID.
+            reloadNow();
+            nameChange = loader.site().change();
+            return Optional.empty();
+        });
+    }
+
+    /** Present while the operator has to say whether this site was renamed or copied. */
+    public Optional<String> nameQuestion() {
+        return Optional.ofNullable(nameChange)
+                .filter(change -> change.answer() == NameChange.Answer.PENDING)
+                .map(change -> change.question(current().nodeName()));
+    }
+
+    /** These are no notices, because {@code check} often runs on another machine. */
+    @Override
+    public List<String> warnings() {
+        Configuration active = current();
+        List<String> warnings = new ArrayList<>();
+        nameQuestion().ifPresent(warnings::add);
+        if (SiteIdentity.isCommon(active.nodeName()) && active.publishesNodeName()) {
+            warnings.add("the node name '" + active.nodeName()
+                    + "' is unlikely to be unique, but topics or client IDs contain it;"
+                    + " set MQTT_DQ_NODE_NAME, or the chart's nodeName");
+        }
+        if (fileIsEmpty
+                && active.bridges().isEmpty()
+                && !Path.of(state.source()).startsWith(active.dataDir())) {
+            warnings.add(state.source() + ConfigFile.IS_EMPTY);
+        }
+        return warnings;
     }
 
     @Override
@@ -208,8 +334,13 @@ public final class ConfigurationService
             return read(snapshot);
         }
         lastRead = fingerprint();
-        Map<String, Object> tree = loader.tree();
-        return validated(tree, () -> loader.load(tree));
+        Optional<String> text = loader.configFile().map(ConfigFile::read);
+        Map<String, Object> tree = text.map(this::parse).orElse(Map.of());
+        Configuration read = validated(tree, () -> loader.load(tree));
+        fileIsEmpty = text.isPresent() && tree.isEmpty();
+        loader.lastGood().ifPresent(copy -> copy.accepted(text.orElseThrow()));
+        save();
+        return read;
     }
 
     private Configuration read(ConfigMapSnapshot snapshot) {
@@ -330,6 +461,8 @@ public final class ConfigurationService
      * polls must agree, so that a partly written file is skipped. Only on this service's thread.
      */
     void pollFile() {
+        // Retries after a failed write.
+        save();
         loader.versions().ifPresent(ConfigMapVersions::pollMount);
         String now = fingerprint();
         boolean isStable = now.equals(lastPolled);

@@ -22,6 +22,10 @@ import java.util.Map;
  */
 public record ConfigFile(Path path) {
 
+    /** Follows the name of a file without settings. */
+    public static final String IS_EMPTY =
+            " is empty and may be truncated; write 'bridges {}' if it is meant to have no bridges";
+
     /** Long enough to make an accidental collision negligible. */
     private static final int FINGERPRINT_BYTES = 8;
 
@@ -42,7 +46,7 @@ public record ConfigFile(Path path) {
     }
 
     /** The whole file, in UTF-8. */
-    String read() {
+    public String read() {
         try {
             ByteBuffer bytes = ByteBuffer.wrap(RegularFile.read(path));
             String text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();

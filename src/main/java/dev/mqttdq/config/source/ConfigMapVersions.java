@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,10 @@ public final class ConfigMapVersions {
     /** The newest known version, valid or not. */
     public synchronized ConfigMapSnapshot newest() {
         return newest;
+    }
+
+    public synchronized Optional<ConfigMapSnapshot> lastGood() {
+        return Optional.ofNullable(lastGood);
     }
 
     /** The version to start from if the newest is invalid. If even the last good one has become invalid, that is the mount. */

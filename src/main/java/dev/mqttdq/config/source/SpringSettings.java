@@ -24,7 +24,8 @@ public final class SpringSettings {
     public static final String PREFIX = "mqtt-dq";
 
     /** Keys that are read elsewhere. */
-    private static final List<String> OTHERS = List.of("config-file", "data-dir", "node-name", "viewer", "kubernetes");
+    private static final List<String> OTHERS =
+            List.of("config-file", "data-dir", "node-name", "require-valid-config", "viewer", "kubernetes");
 
     private static final List<String> SECTIONS = Stream.concat(
                     OTHERS.stream(), Settings.ALL.byKey().keySet().stream().map(Settings::section))

@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt.transport;
 
+import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.value.CertificateExpiry;
 import java.time.Instant;
@@ -17,7 +18,7 @@ import org.springframework.stereotype.Component;
 
 /** Tracks the expiry of the certificates of all brokers and SSL bundles, and logs when one is near. Thread-safe. */
 @Component
-public final class Certificates {
+public final class Certificates implements RuntimeWarnings {
 
     private static final Logger log = LoggerFactory.getLogger(Certificates.class);
     private static final Comparator<CertificateExpiry> BY_EXPIRY = Comparator.comparing(CertificateExpiry::notAfter);
@@ -41,6 +42,7 @@ public final class Certificates {
         return expiries.stream().min(BY_EXPIRY).map(CertificateExpiry::notAfter);
     }
 
+    @Override
     public List<String> warnings() {
         return warnings;
     }

@@ -1,16 +1,16 @@
-package dev.mqttdq.config.reload;
+package dev.mqttdq.config.site;
 
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.file.AtomicFile;
 import dev.mqttdq.file.Disk;
-import dev.mqttdq.message.Printable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * The random part of the default client IDs, stored in the data directory. The host name would not do: gateways often share one,
  * and containers change theirs. The file is {@code #version=1} and the ID, on two lines; disk format 4 has only the ID.
  *
- * <p>A second file of the same form names the node that first used the ID, which reveals a cloned disk image. Thread-safe.
+ * <p>Thread-safe.
  */
 final class SiteId {
 
@@ -34,15 +34,13 @@ final class SiteId {
     private final Path file;
     private final Path nodeFile;
     private final boolean stores;
-    private final @Nullable String node;
+
     private @Nullable String id;
 
     /**
      * @param stores false for commands, which must not write to the data directory and use zeros if it has no ID
-     * @param node this node's name; null if it may change at any start
      */
-    SiteId(Path dataDir, boolean stores, @Nullable String node) {
-        this.node = node;
+    SiteId(Path dataDir, boolean stores) {
         this.nodeFile = dataDir.resolve("site-id.node");
         this.file = dataDir.resolve("site-id");
         this.stores = stores;
@@ -66,8 +64,7 @@ final class SiteId {
                         "defaults", "a newer version of mqtt-dq wrote " + file + "; upgrade again or restore a backup");
                 return value;
             } else if (stores) {
-                Files.deleteIfExists(nodeFile);
-                AtomicFile.write(Disk.REAL, file, StandardCharsets.US_ASCII.encode(HEADER + value + "\n"));
+                write(value);
             }
         } catch (IOException e) {
             findings.warn("defaults: cannot use " + file + " (" + e
@@ -77,31 +74,26 @@ final class SiteId {
         return value;
     }
 
-    /**
-     * Warns if another node has used the ID. The ID is not replaced: a renamed node needs it, and a clone would then drain the original's
-     * sessions, which its data directory also lists.
-     */
-    synchronized void warnIfCloned(Findings findings) {
-        if (id == null || node == null || !stores) {
-            return;
-        }
+    boolean exists() {
+        return Files.exists(file);
+    }
+
+    synchronized void write(String value) throws IOException {
+        Files.deleteIfExists(nodeFile);
+        AtomicFile.write(Disk.REAL, file, StandardCharsets.US_ASCII.encode(HEADER + value + "\n"));
+        id = value;
+    }
+
+    /** The node that first used the ID, as release 0.5.0 recorded it. */
+    Optional<String> firstNode() {
         try {
-            if (Files.notExists(nodeFile)) {
-                AtomicFile.write(Disk.REAL, nodeFile, StandardCharsets.UTF_8.encode(HEADER + node + "\n"));
-            }
-            String stored = RegularFile.text(nodeFile);
-            String first = stored.startsWith(HEADER)
-                    ? stored.substring(HEADER.length()).strip()
-                    : "";
-            if (!first.isEmpty() && !first.equals(node.strip())) {
-                findings.warn(
-                        ("site-id %s was created by node '%s', but this is node '%s'. If this machine is a clone, the"
-                                        + " two share their client IDs: stop it and empty %s. If it was only renamed, delete %s")
-                                .formatted(id, Printable.of(first), Printable.of(node), file.getParent(), nodeFile));
-            }
+            return Optional.of(exists() && Files.exists(nodeFile) ? RegularFile.text(nodeFile) : "")
+                    .filter(text -> text.startsWith(HEADER))
+                    .map(text -> text.substring(HEADER.length()).strip())
+                    .filter(name -> !name.isEmpty());
         } catch (IOException e) {
-            // Not a notice: a full disk must not change the configuration.
-            log.warn("Cannot use {} ({}), so a cloned data directory is not detected", nodeFile, e.toString());
+            log.warn("Cannot read {} ({}), so a copied data directory is not detected", nodeFile, e.toString());
+            return Optional.empty();
         }
     }
 }

@@ -1,0 +1,10 @@
+package dev.mqttdq.config;
+
+import java.util.List;
+
+/** A bean with warnings that arise while the service runs. The status shows them with those of the configuration. */
+public interface RuntimeWarnings {
+
+    /** Thread-safe and non-blocking. */
+    List<String> warnings();
+}

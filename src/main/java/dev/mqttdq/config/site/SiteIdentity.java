@@ -1,0 +1,155 @@
+package dev.mqttdq.config.site;
+
+import dev.mqttdq.config.NameChange;
+import dev.mqttdq.config.NameChange.Answer;
+import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.file.JsonStateFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves the node name and the site ID. The name is the configured one, or else the host name, except that a
+ * generated host name never replaces the name in the data directory.
+ *
+ * <p>After a {@link NameChange}, the site uses an ID derived from the stored one, so that a copy does not disconnect
+ * its original. A renamed site gets the stored ID back, and a copy keeps the derived one. Thread-safe.
+ */
+public final class SiteIdentity {
+
+    private static final int VERSION = 1;
+    private static final List<String> SESSION_FILES = List.of("local-sessions.properties", "queue-sessions.properties");
+    private static final Pattern COMMON_NAME = Pattern.compile(
+            "(?i)(localhost|raspberrypi|ubuntu|debian|fedora|alpine|openwrt|beaglebone|gateway|mqtt-dq(-\\d+)?)(\\.local(domain)?)?");
+
+    private final Path dataDir;
+    private final JsonStateFile<Stored> file;
+    private final SiteId id;
+    private final Use use;
+    private Stored state;
+
+    /** How the data directory is used. */
+    public enum Use {
+        /** It is only read. */
+        COMMAND,
+        SERVICE,
+        /** The sessions belong to all instances, so no name is stored. */
+        SHARED_STORAGE
+    }
+
+    /**
+     * @param host the host name for which {@code name} was chosen; null if it was configured
+     * @param idOwner the node to which the stored site ID belongs; null if release 0.5.0 may have shared it
+     */
+    private record Stored(
+            String name,
+            @Nullable String host,
+            @Nullable String idOwner,
+            @Nullable NameChange change) {
+        Stored {
+            Objects.requireNonNull(name);
+        }
+    }
+
+    /** Writes nothing. */
+    public SiteIdentity(Path dataDir, @Nullable String configured, Supplier<HostName> hostName, Use use) {
+        this.dataDir = dataDir;
+        this.use = use;
+        file = new JsonStateFile<>(dataDir.resolve("site.json"), VERSION, Stored.class);
+        id = new SiteId(dataDir, use != Use.COMMAND);
+        Stored last = use == Use.SHARED_STORAGE || !Files.isReadable(dataDir)
+                ? null
+                : file.read().orElse(null);
+        if (configured != null) {
+            state = next(last, configured, null);
+        } else {
+            HostName host = hostName.get();
+            state = next(last, nameFor(host, last), host.name());
+        }
+    }
+
+    private String nameFor(HostName host, @Nullable Stored last) {
+        if (last != null) {
+            return host.name().equals(last.host()) || HostName.isGenerated(host.name()) ? last.name() : host.name();
+        }
+        boolean isUpgrade = hasSessions() || Files.exists(dataDir.resolve("mqttdq.mark"));
+        return isUpgrade && !host.resolves() ? HostName.UNKNOWN : host.name();
+    }
+
+    private Stored next(@Nullable Stored last, String name, @Nullable String host) {
+        Stored unchanged = new Stored(name, host, name, null);
+        if (use == Use.SHARED_STORAGE || !(id.exists() || hasSessions())) {
+            return unchanged;
+        }
+        if (last == null) {
+            return id.firstNode()
+                    .filter(first -> !first.equals(name.strip()) && !HostName.isGenerated(first))
+                    .map(first -> new Stored(name, host, null, new NameChange(first, Answer.PENDING, true)))
+                    .orElse(unchanged);
+        }
+        if (last.name().equals(name)) {
+            return new Stored(name, host, last.idOwner(), last.change());
+        }
+        return new Stored(
+                name,
+                host,
+                Objects.requireNonNullElse(last.idOwner(), last.name()),
+                new NameChange(last.name(), Answer.PENDING, false));
+    }
+
+    private boolean hasSessions() {
+        return SESSION_FILES.stream().map(dataDir::resolve).anyMatch(Files::exists);
+    }
+
+    public synchronized String name() {
+        return state.name();
+    }
+
+    /** Whether other sites probably have this name too. */
+    public static boolean isCommon(String name) {
+        return COMMON_NAME.matcher(name).matches();
+    }
+
+    public synchronized @Nullable NameChange change() {
+        return state.change();
+    }
+
+    /** The service creates it at the first call. */
+    public synchronized String siteId(Findings findings) {
+        String stored = id.get(findings);
+        return state.idOwner() == null || name().equals(state.idOwner()) ? stored : derivedFrom(stored);
+    }
+
+    private String derivedFrom(String stored) {
+        return UUID.nameUUIDFromBytes((stored + name()).getBytes(StandardCharsets.UTF_8))
+                .toString()
+                .substring(0, stored.length());
+    }
+
+    /** Stores the name if it has changed. A failure is logged, and the next call retries. */
+    public synchronized void save() {
+        if (use == Use.SERVICE) {
+            file.write(state);
+        }
+    }
+
+    /** Stores the operator's answer to the {@link #change}, which must exist. It can change the site ID. */
+    public synchronized void answer(Answer answer) throws IOException {
+        NameChange change = Objects.requireNonNull(state.change());
+        if (answer == Answer.COPIED && id.exists() && !name().equals(state.idOwner())) {
+            id.write(derivedFrom(id.get(new Findings())));
+        }
+        Stored answered = new Stored(name(), state.host(), name(), new NameChange(change.formerName(), answer, false));
+        if (!file.write(answered)) {
+            throw new IOException("cannot write site.json in " + dataDir);
+        }
+        state = answered;
+    }
+}
