@@ -1,5 +1,6 @@
 package dev.mqttdq.config;
 
+import dev.mqttdq.message.Printable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -9,6 +10,8 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.boot.ssl.pem.PemContent;
 
@@ -16,6 +19,15 @@ import org.springframework.boot.ssl.pem.PemContent;
 public final class PemFiles {
 
     private static final int MAX_FILES = 2_000;
+
+    /** As people, editors and package managers name the files that they set aside. */
+    private static final Pattern SET_ASIDE =
+            Pattern.compile("(?i)[.#].*|.*~|.*[._-](disabled?|bak|backup|revoked)([._-].*|\\d*)"
+                    + "|.*(\\.|\\.(crt|pem|cer)[_-])(off|old|orig|saved?|expired|unused|tmp|temp|swp|part|new|rpm[a-z]+|(dpkg|ucf)-[a-z]+)[\\d._-]*"
+                    + "|.*\\.(crt|pem|cer)[._-]\\d[\\d._T-]*");
+
+    private static final Pattern OTHER_PEM = Pattern.compile("-----BEGIN [A-Z0-9 ]*(KEY|CRL|REQUEST|PARAMETERS)-----");
+    private static final Pattern CERTIFICATE_NAME = Pattern.compile("(?i).*\\.(crt|pem|cer|der|\\d)");
 
     private PemFiles() {}
 
@@ -32,8 +44,12 @@ public final class PemFiles {
         return parse(text(file));
     }
 
-    /** The certificates of all files in a directory. Other files, such as revocation lists, are ignored, as OpenSSL does. */
-    public static List<X509Certificate> certificatesIn(Path directory) throws IOException {
+    /**
+     * The certificates of the files in a directory. Other files, such as keys and revocation lists, are ignored.
+     *
+     * @param skipped receives the name of each disabled, backup or unusable certificate file, with the cause
+     */
+    public static List<X509Certificate> certificatesIn(Path directory, Consumer<String> skipped) throws IOException {
         if (!Files.exists(directory)) {
             throw new NoSuchFileException(directory.toString(), null, "does not exist");
         }
@@ -49,18 +65,44 @@ public final class PemFiles {
         }
         List<X509Certificate> certificates = new ArrayList<>();
         for (Path file : files) {
-            // Directories of certificates often hold private keys of other users.
-            if (Files.isRegularFile(file) && Files.isReadable(file)) {
-                String text = new String(RegularFile.read(file), StandardCharsets.UTF_8);
-                if (text.contains("BEGIN CERTIFICATE-")) {
-                    certificates.addAll(parse(text));
+            try {
+                if (!Files.isDirectory(file)) {
+                    certificates.addAll(trustedIn(file));
                 }
+            } catch (IOException e) {
+                skipped.accept("skipped " + Printable.of(String.valueOf(file.getFileName())) + ": " + e.getMessage());
             }
         }
         if (certificates.isEmpty()) {
             throw new IOException(directory + " contains no readable PEM certificate");
         }
         return certificates.stream().distinct().toList();
+    }
+
+    private static List<X509Certificate> trustedIn(Path file) throws IOException {
+        String name = String.valueOf(file.getFileName());
+        // Directories of certificates often hold private keys of other users.
+        boolean isReadable = Files.isRegularFile(file) && Files.isReadable(file);
+        String text = isReadable ? new String(RegularFile.read(file), StandardCharsets.UTF_8) : "";
+        if (text.contains("BEGIN TRUSTED CERTIFICATE-") && !text.contains("BEGIN CERTIFICATE-")) {
+            throw new IOException("OpenSSL's trust settings are not supported; convert it with 'openssl x509'");
+        }
+        if (!text.contains("BEGIN CERTIFICATE-")) {
+            if (CERTIFICATE_NAME.matcher(name).matches()
+                    && !OTHER_PEM.matcher(text).find()) {
+                throw new IOException(isReadable ? "it contains no PEM certificate" : "it cannot be read");
+            }
+            return List.of();
+        }
+        if (SET_ASIDE.matcher(name).matches()) {
+            throw new IOException(
+                    "its name marks it as disabled or as a backup; move it elsewhere, or rename it to trust it");
+        }
+        try {
+            return parse(text);
+        } catch (IllegalStateException | IllegalArgumentException e) {
+            throw new IOException("it is incomplete or damaged; replace it", e);
+        }
     }
 
     private static List<X509Certificate> parse(String text) {

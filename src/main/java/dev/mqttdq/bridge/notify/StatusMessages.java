@@ -3,13 +3,13 @@ package dev.mqttdq.bridge.notify;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.value.Profile;
-import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.Labelled;
@@ -39,6 +39,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -57,7 +58,7 @@ import tools.jackson.databind.json.JsonMapper;
  * connection of its own.
  */
 @Component
-final class StatusMessages implements SmartLifecycle, ConfigurationListener {
+final class StatusMessages implements SmartLifecycle, ConfigurationListener, RuntimeWarnings {
 
     private static final Logger log = LoggerFactory.getLogger(StatusMessages.class);
     private static final JsonMapper JSON = JsonMapper.shared();
@@ -71,7 +72,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
     private final Network network;
     private final LongSupplier nanoTime;
     private final InstantSource clock = InstantSource.system();
-    private @Nullable Sender sender;
+    private volatile @Nullable Sender sender;
 
     StatusMessages(
             ConfigurationService configurations,
@@ -115,6 +116,14 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
             Objects.requireNonNull(sender).end(after);
             sender = new Sender(after);
         }
+    }
+
+    @Override
+    public List<String> warnings() {
+        return Stream.ofNullable(sender)
+                .flatMap(active -> active.recipients.stream())
+                .flatMap(recipient -> recipient.denials.values().stream())
+                .toList();
     }
 
     private static Map<String, BrokerSettings> brokers(Configuration configuration) {
@@ -278,6 +287,9 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
 
         private boolean ending;
 
+        /** A warning for each topic whose last message was rejected. Any thread may read it. */
+        private final Map<String, String> denials = new ConcurrentSkipListMap<>();
+
         Recipient(Sender sender, Channel channel, String name, BrokerSettings broker) {
             this.sender = sender;
             this.channel = channel;
@@ -302,7 +314,7 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
                     network.nextIoThread(),
                     () -> new ConnectionSettings(
                                     broker,
-                                    broker.isLocal() ? broker.protoVer() : ProtocolVersion.V4,
+                                    broker.protoVer(),
                                     // 23 bytes with the default prefix, which every broker accepts.
                                     (broker.isLocal() ? "mqtt-dq-" : broker.clientidPrefix()) + channel.label() + "-"
                                             + ClientIdHash.of(name + "@" + node),
@@ -376,8 +388,20 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener {
             awaitingSince = null;
             if (refusal == null) {
                 session.proved();
+                denials.remove(to);
+            } else if (refusal.reason() == Reason.REASON_CODE) {
+                String warning =
+                        "notify.at: %s rejected the status message for %s (%s); allow this account to publish retained messages there"
+                                .formatted(broker.called(), Printable.of(to), refusal.getMessage());
+                if (!warning.equals(denials.put(to, warning))) {
+                    log.warn("{}", warning);
+                }
             } else {
-                log.warn("{} rejected the status message for {}: {}", name, Printable.of(to), refusal.getMessage());
+                log.warn(
+                        "Cannot publish the status message for {} to {}: {}",
+                        Printable.of(to),
+                        name,
+                        refusal.getMessage());
             }
         }
 

@@ -65,7 +65,13 @@ public final class CredentialFiles {
                         ssl.cacertfile(),
                         file -> pem(file).getCertificates())
                 .ifPresent(authorities::addAll);
-        load(broker.key() + ".ssl.cacertdir", ssl.cacertdir(), PemFiles::certificatesIn)
+        load(
+                        broker.key() + ".ssl.cacertdir",
+                        ssl.cacertdir(),
+                        directory -> PemFiles.certificatesIn(
+                                directory,
+                                skipped -> notices.add(
+                                        new Notice(Level.WARN, broker.key() + ".ssl.cacertdir: " + skipped))))
                 .ifPresent(authorities::addAll);
         // Only a handshake shows which of several CAs the server uses, so this is about the last to expire.
         authorities.stream()
@@ -139,7 +145,8 @@ public final class CredentialFiles {
         return Objects.requireNonNull(PemContent.of(text));
     }
 
-    private static boolean matches(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
+    /** Whether the certificate belongs to the key. */
+    public static boolean matches(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
         Signature signature = Signature.getInstance(
                 switch (key.getAlgorithm()) {
                     case "RSA", "RSASSA-PSS" -> "SHA256withRSA";

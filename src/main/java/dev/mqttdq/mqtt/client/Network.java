@@ -18,6 +18,7 @@ import dev.mqttdq.mqtt.connection.NioPlatform;
 import dev.mqttdq.mqtt.connection.ServerVersions;
 import dev.mqttdq.mqtt.connection.TargetResolver;
 import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.Login;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
 import dev.mqttdq.mqtt.shared.SharedConnection;
@@ -381,6 +382,26 @@ public final class Network implements AutoCloseable {
                             all = 31 * all + Arrays.hashCode(RegularFile.read(file));
                         }
                         return all;
+                    } catch (IOException e) {
+                        throw new CompletionException(e);
+                    }
+                },
+                platform.blockingTasks());
+    }
+
+    /** Whether a working connection may be closed for a broker's current files. Fails if the credentials are unusable. */
+    CompletableFuture<Boolean> acceptsRenewal(BrokerSettings broker) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        Login login = Login.of(broker);
+                        if ((broker.access().passwordFile() != null
+                                        && login.password().isEmpty())
+                                || (broker.access().usernameFile() != null
+                                        && login.username().isEmpty())) {
+                            throw new IOException("username_file or password_file is empty");
+                        }
+                        return !broker.ssl().enable() || tls.acceptsRenewal(broker);
                     } catch (IOException e) {
                         throw new CompletionException(e);
                     }

@@ -2,8 +2,10 @@ package dev.mqttdq.mqtt.transport;
 
 import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.CertificateExpiry;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -11,6 +13,7 @@ import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -25,10 +28,13 @@ public final class Certificates implements RuntimeWarnings {
 
     private final ConfigurationService configurations;
     private final TlsClients tls;
+    private final ValidatedBundles bundles;
+    private volatile @Nullable String problem;
     private volatile List<CertificateExpiry> expiries = List.of();
     private volatile List<String> warnings = List.of();
 
-    Certificates(ConfigurationService configurations, TlsClients tls) {
+    Certificates(ConfigurationService configurations, TlsClients tls, ValidatedBundles bundles) {
+        this.bundles = bundles;
         this.configurations = configurations;
         this.tls = tls;
     }
@@ -38,8 +44,17 @@ public final class Certificates implements RuntimeWarnings {
         return expiries;
     }
 
+    /** What needs attention at this site, without file names; null if nothing does. A broker's certificate is not the site's. */
+    public @Nullable String problem() {
+        return problem;
+    }
+
+    /** Of this site's own certificates. That of a common broker would be the same at all sites, and hide later dates. */
     public Optional<Instant> earliest() {
-        return expiries.stream().min(BY_EXPIRY).map(CertificateExpiry::notAfter);
+        return expiries.stream()
+                .filter(one -> one.role() == CertificateExpiry.Role.OWN)
+                .min(BY_EXPIRY)
+                .map(CertificateExpiry::notAfter);
     }
 
     @Override
@@ -59,11 +74,23 @@ public final class Certificates implements RuntimeWarnings {
                         TreeMap::new))
                 .values());
         Instant now = Instant.now();
-        List<String> current = expiries.stream()
-                .filter(one -> one.isNear(now))
-                .map(one -> one.warning(now))
+        List<BrokerSettings> brokers = configurations.current().brokers();
+        List<String> unusable = Stream.concat(
+                        bundles.problems(), brokers.stream().flatMap(broker -> tls.renewalProblem(broker).stream()))
                 .toList();
+        List<CertificateExpiry> near =
+                expiries.stream().filter(one -> one.isNear(now)).toList();
+        problem = unusable.isEmpty()
+                ? near.stream()
+                        .filter(one -> one.role() != CertificateExpiry.Role.SERVER)
+                        .min(BY_EXPIRY)
+                        .map(one -> one.warning(now))
+                        .orElse(null)
+                : "a certificate or key store is unusable";
+        List<String> current = new ArrayList<>(unusable);
+        near.forEach(one -> current.add(one.warning(now)));
+        brokers.stream().flatMap(tls::skippedFiles).forEach(current::add);
         current.stream().filter(text -> !warnings.contains(text)).forEach(text -> log.warn("{}", text));
-        warnings = current;
+        warnings = List.copyOf(current);
     }
 }

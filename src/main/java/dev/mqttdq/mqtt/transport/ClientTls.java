@@ -14,12 +14,15 @@ import javax.net.ssl.SSLSession;
 /** The server name and host name verification of a TLS connection to a broker. */
 final class ClientTls {
 
+    /** The type of a subject alternative name (RFC 5280 section 4.2.1.6). */
+    private static final int DNS_NAME = 2;
+
     private ClientTls() {}
 
     static SSLParameters parameters(SSLParameters parameters, BrokerSettings broker) {
         SslSettings ssl = broker.ssl();
         String host = broker.broker().host();
-        if (ssl.verify() == Verify.VERIFY_PEER) {
+        if (ssl.verify() == Verify.VERIFY_PEER && !isRefusedByJava(broker)) {
             // Checks DNS and IP subject alternative names (RFC 2818).
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
         }
@@ -37,6 +40,12 @@ final class ClientTls {
         return parameters;
     }
 
+    /** Java verifies no name with an underscore, as in Docker Compose. With {@code ssl.sni}, it verifies that name instead. */
+    private static boolean isRefusedByJava(BrokerSettings broker) {
+        return broker.broker().host().matches("[^:]*_[^:]*")
+                && (broker.ssl().sni() == null || broker.ssl().sniDisabled());
+    }
+
     /** A name without a dot, as in a cluster. Java sends SNI by itself only for names with a dot. */
     private static boolean isPlainName(String host) {
         return host.matches("[A-Za-z0-9-]+");
@@ -46,12 +55,20 @@ final class ClientTls {
      * Fails if the server's certificate has no subject alternative name. Java would fall back to the common name, which RFC 9525
      * forbids, because CAs do not validate it.
      */
-    static void requireNames(SSLSession session) throws IOException, CertificateException {
+    static void requireNames(SSLSession session, BrokerSettings broker) throws IOException, CertificateException {
         X509Certificate server = (X509Certificate) session.getPeerCertificates()[0];
         if (server.getSubjectAlternativeNames() == null) {
             throw new CertificateException("the certificate of " + server.getSubjectX500Principal()
                     + " has no subject alternative name, and a common name is not enough:"
                     + " reissue it with the broker's host as subjectAltName");
+        }
+        String host = broker.broker().host();
+        if (isRefusedByJava(broker)
+                && server.getSubjectAlternativeNames().stream()
+                        .noneMatch(name ->
+                                name.get(0).equals(DNS_NAME) && host.equalsIgnoreCase(String.valueOf(name.get(1))))) {
+            throw new CertificateException("the certificate of " + server.getSubjectX500Principal() + " does not name "
+                    + host + ": add that subjectAltName, or set ssl.sni to a name that the certificate has");
         }
     }
 }

@@ -25,6 +25,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
+import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslOptions;
 
 /**
@@ -46,10 +47,20 @@ public final class TlsClient {
 
     private int lastSlot;
 
+    private final TrialHandshake trial = new TrialHandshake();
+
     TlsClient(String section, TlsMaterial material) {
         this.section = section;
         this.material = material;
         material.context().getClientSessionContext().setSessionCacheSize(MAX_SESSIONS);
+    }
+
+    SslBundle identity() {
+        return material.identity();
+    }
+
+    TrialHandshake trial() {
+        return trial;
     }
 
     /** Completes a blocking handshake on a connected socket. Closing the result closes that socket. */
@@ -60,13 +71,13 @@ public final class TlsClient {
         socket.setSSLParameters(parameters(socket.getSSLParameters(), broker));
         socket.startHandshake();
         if (broker.ssl().verify() == Verify.VERIFY_PEER) {
-            ClientTls.requireNames(socket.getSession());
+            ClientTls.requireNames(socket.getSession(), broker);
         }
         return socket;
     }
 
     private SSLParameters parameters(SSLParameters parameters, BrokerSettings broker) {
-        SslOptions options = material.options();
+        SslOptions options = material.identity().getOptions();
         if (options.getEnabledProtocols() != null) {
             parameters.setProtocols(options.getEnabledProtocols());
         }
@@ -157,7 +168,7 @@ public final class TlsClient {
         /** Checks what the TLS library does not. Call it after the handshake, before any credentials are sent. */
         public void verifyServer() throws IOException, CertificateException {
             if (broker.ssl().verify() == Verify.VERIFY_PEER) {
-                ClientTls.requireNames(engine().getSession());
+                ClientTls.requireNames(engine().getSession(), broker);
                 observe(broker.broker(), engine().getSession());
             }
         }
@@ -165,6 +176,7 @@ public final class TlsClient {
         /** The broker has accepted the connection, so the next one may resume its session. */
         public void keepSession() {
             remember(key, slot);
+            trial.passed();
         }
     }
 }

@@ -17,10 +17,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.ssl.NoSuchSslBundleException;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.stereotype.Component;
@@ -40,6 +42,12 @@ public final class TlsClients {
     private final Map<Key, Entry> clients = new ConcurrentHashMap<>();
 
     private final SslBundles bundles;
+
+    /** Why the current files are not in use. */
+    private final Map<Key, String> rejected = new ConcurrentHashMap<>();
+
+    private final Map<Key, List<String>> skipped = new ConcurrentHashMap<>();
+
     private final Map<String, Inspected> inspected = new ConcurrentHashMap<>();
 
     private record Key(
@@ -58,17 +66,68 @@ public final class TlsClients {
         this.bundles = bundles;
     }
 
-    /** Reads the certificate files, and so may wait for the disk. */
+    /** Reads the certificate files, and so may wait for the disk. Unusable files do not replace those that were loaded. */
     public TlsClient of(BrokerSettings broker) throws IOException {
         Key key = Key.of(broker);
+        try {
+            TlsClient client = ofCurrentFiles(key, broker);
+            rejected.remove(key);
+            return client;
+        } catch (IOException e) {
+            Entry previous = clients.get(key);
+            if (previous == null) {
+                throw e;
+            }
+            rejected.put(key, e.getMessage() + "; the previous ones stay in use until the next start, so replace them");
+            return previous.client();
+        }
+    }
+
+    /** Whether the current files are good enough to close a working connection for them. May wait for the broker. */
+    public boolean acceptsRenewal(BrokerSettings broker) throws IOException {
+        TlsClient client = of(broker);
+        if (!rejected.containsKey(Key.of(broker))) {
+            client.trial().run(client, broker);
+        }
+        return renewalProblem(broker).isEmpty();
+    }
+
+    /** Does not block. */
+    Optional<String> renewalProblem(BrokerSettings broker) {
+        Key key = Key.of(broker);
+        return Optional.ofNullable(rejected.get(key))
+                .or(() -> Optional.ofNullable(clients.get(key))
+                        .flatMap(entry -> entry.client().trial().failure())
+                        .map(cause -> "a handshake with the renewed certificates failed (" + cause
+                                + "); open connections are kept, so replace the files before one closes"))
+                .map(problem -> broker.key() + ": " + problem);
+    }
+
+    /** As of the last connection attempt. Does not block. */
+    Stream<String> skippedFiles(BrokerSettings broker) {
+        return skipped.getOrDefault(Key.of(broker), List.of()).stream()
+                .map(file -> broker.key() + ".ssl.cacertdir: " + file);
+    }
+
+    private TlsClient ofCurrentFiles(Key key, BrokerSettings broker) throws IOException {
+        if (Math.max(clients.size(), skipped.size()) > MAX_CLIENTS) {
+            List.of(clients, rejected, skipped).forEach(Map::clear);
+        }
         // Read before the context is built: a file that changes in between then counts as changed next time.
-        List<Object> contents = contents(broker.ssl());
+        List<Object> contents = contents(key);
         Entry entry = clients.get(key);
         if (entry == null || !entry.contents().equals(contents)) {
-            entry = new Entry(contents, withoutSessions(broker));
-            if (clients.size() >= MAX_CLIENTS) {
-                clients.clear();
+            TlsClient renewed = withoutSessions(broker);
+            // ValidatedBundles checks the renewal of a bundle.
+            if (entry != null && broker.ssl().bundle() == null) {
+                try {
+                    TlsMaterial.requireNoWorse(
+                            renewed.identity(), entry.client().identity());
+                } catch (GeneralSecurityException e) {
+                    throw unusable(broker.ssl(), e);
+                }
             }
+            entry = new Entry(contents, renewed);
             clients.put(key, entry);
         }
         return entry.client();
@@ -94,11 +153,15 @@ public final class TlsClients {
         if (name == null || !ssl.enable()) {
             return null;
         }
-        if (!bundles.getBundleNames().contains(name)) {
+        try {
+            return bundles.getBundle(name);
+        } catch (NoSuchSslBundleException e) {
             throw new IOException(
-                    "it is not defined under spring.ssl.bundle; the defined ones are " + bundles.getBundleNames());
+                    e.getCause() != null
+                            ? Causes.deepest(e)
+                            : "it is not defined under spring.ssl.bundle; the defined ones are "
+                                    + bundles.getBundleNames());
         }
-        return bundles.getBundle(name);
     }
 
     /** Replaces what is known of a server's certificates by the result of a separate handshake. */
@@ -144,14 +207,20 @@ public final class TlsClients {
         }
     }
 
-    private List<Object> contents(SslSettings ssl) throws IOException {
+    private List<Object> contents(Key key) throws IOException {
+        SslSettings ssl = key.ssl();
         List<Object> contents = new ArrayList<>();
         try {
             for (Path file : new @Nullable Path[] {ssl.cacertfile(), ssl.certfile(), ssl.keyfile()}) {
                 contents.add(ByteBuffer.wrap(file == null ? new byte[0] : RegularFile.read(file)));
             }
             if (ssl.cacertdir() != null) {
-                contents.addAll(PemFiles.certificatesIn(ssl.cacertdir()));
+                List<String> files = new ArrayList<>();
+                try {
+                    contents.addAll(PemFiles.certificatesIn(ssl.cacertdir(), files::add));
+                } finally {
+                    skipped.put(key, files);
+                }
             }
             contents.add(Optional.ofNullable(bundle(ssl)));
         } catch (IOException | IllegalStateException e) {

@@ -3,17 +3,21 @@ package dev.mqttdq.mqtt.transport;
 import dev.mqttdq.config.PemFiles;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
+import dev.mqttdq.config.validation.CredentialFiles;
 import io.netty.handler.ssl.util.FingerprintTrustManagerFactory;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.PrivateKey;
 import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -22,18 +26,18 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
-import org.springframework.boot.ssl.SslOptions;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 
 /**
  * The keys and trusted certificates for one broker, from PEM files or an SSL bundle.
  *
+ * @param identity the client's key and the TLS options
  * @param own the chain in {@code ssl.certfile}
  * @param authorities the trusted certificates; empty if the server is not verified by them
  */
 record TlsMaterial(
-        SSLContext context, SslOptions options, List<X509Certificate> own, List<X509Certificate> authorities) {
+        SSLContext context, SslBundle identity, List<X509Certificate> own, List<X509Certificate> authorities) {
 
     /**
      * Reads the files, and so may wait for the disk.
@@ -49,7 +53,7 @@ record TlsMaterial(
         context.init(keys(identity), trust, null);
         return new TlsMaterial(
                 context,
-                identity.getOptions(),
+                identity,
                 bundle == null ? chains(identity) : List.of(),
                 List.of(((X509TrustManager) trust[0]).getAcceptedIssuers()));
     }
@@ -68,6 +72,41 @@ record TlsMaterial(
             }
         }
         return certificates;
+    }
+
+    /** Fails if a peer would refuse the renewed keys, but not the present ones. A wrong clock makes both look invalid. */
+    static void requireNoWorse(SslBundle renewed, SslBundle present) throws GeneralSecurityException {
+        Optional<String> defect = defect(renewed);
+        if (defect.isPresent() && defect(present).isEmpty()) {
+            throw new GeneralSecurityException(defect.get());
+        }
+    }
+
+    private static Optional<String> defect(SslBundle bundle) throws GeneralSecurityException {
+        KeyStore store = bundle.getStores().getKeyStore();
+        if (store == null) {
+            return Optional.empty();
+        }
+        String selected = bundle.getKey().getAlias();
+        String password = bundle.getKey().getPassword() == null
+                ? bundle.getStores().getKeyStorePassword()
+                : bundle.getKey().getPassword();
+        String defect = "there is no private key";
+        for (String alias : selected == null ? Collections.list(store.aliases()) : List.of(selected)) {
+            if (store.getKey(alias, password == null ? null : password.toCharArray()) instanceof PrivateKey key
+                    && store.getCertificate(alias) instanceof X509Certificate certificate) {
+                try {
+                    certificate.checkValidity();
+                    if (CredentialFiles.matches(key, certificate)) {
+                        return Optional.empty();
+                    }
+                    defect = "the key does not match the certificate";
+                } catch (CertificateException e) {
+                    defect = Causes.deepest(e);
+                }
+            }
+        }
+        return Optional.of(defect);
     }
 
     private static SslBundle fromPem(SslSettings ssl) throws IOException {
@@ -125,7 +164,8 @@ record TlsMaterial(
             listed.addAll(PemFiles.certificates(ssl.cacertfile()));
         }
         if (ssl.cacertdir() != null) {
-            listed.addAll(PemFiles.certificatesIn(ssl.cacertdir()));
+            // TlsClients reports the skipped files.
+            listed.addAll(PemFiles.certificatesIn(ssl.cacertdir(), skipped -> {}));
         }
         return listed;
     }
