@@ -44,7 +44,7 @@ final class RiskyDefaults {
         if (!source.isLocal() && source.link().clientid() == null) {
             note(source.key() + ".clientid_prefix", "the same value at every site");
         }
-        if (!source.isLocal() && source.profile() == null) {
+        if (!source.isLocal() && (source.profile() == null || !source.profile().isHosted())) {
             note(source.key() + ".watch_drops", "true, which subscribes to $SYS over the link");
         }
     }

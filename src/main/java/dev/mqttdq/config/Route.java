@@ -76,7 +76,7 @@ public record Route(
 
     private static Optional<String> first(TopicFilters filters, String topic) {
         return filters.all().stream()
-                .filter(filter -> filter.matches(topic))
+                .filter(filter -> filter.delivers(topic))
                 .map(TopicFilter::value)
                 .findFirst();
     }

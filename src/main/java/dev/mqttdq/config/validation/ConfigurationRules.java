@@ -187,7 +187,8 @@ public final class ConfigurationRules {
         TopicPrefix prefix = bridge.stripPrefix();
         if (prefix != null && !findings.concern(path + ".strip_prefix")) {
             bridge.filterTopic().all().stream()
-                    // An unpacked message has at least one level more than its batch.
+                    .filter(filter -> !prefix.begins(filter.delivered()))
+// An unpacked message has at least one level more than its batch.
                     .filter(filter -> !prefix.begins(
                             bridge.unbatch() && !filter.value().endsWith("#")
                                     ? new TopicFilter(filter.value() + "/+")

@@ -47,7 +47,7 @@ final class LoopFinder {
     static List<Loop> among(Collection<BridgeSettings> bridges) {
         LoopFinder finder = new LoopFinder(bridges);
         finder.bridges.forEach(
-                bridge -> bridge.filterTopic().all().forEach(filter -> finder.follow(bridge, TopicPattern.of(filter))));
+                bridge -> bridge.filterTopic().all().forEach(filter -> finder.follow(bridge, TopicPattern.of(filter.delivered()))));
         return finder.loops;
     }
 
@@ -62,7 +62,7 @@ final class LoopFinder {
             bridges.stream()
                     .filter(next -> areOne(bridge.remote(), next.source()))
                     .forEach(next -> next.filterTopic().all().stream()
-                            .flatMap(filter -> published.matching(filter).stream())
+                            .flatMap(filter -> published.matching(filter.delivered()).stream())
                             .forEach(taken -> follow(next, taken)));
             way.remove(way.size() - 1);
         }
