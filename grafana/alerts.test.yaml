@@ -746,3 +746,36 @@ tests:
               summary: Bridge up of site slow has dead letters
               description: Fix the cause at the site, then resend or delete the dead letters.
               runbook: docs/operations/alerts.md#mqttdqsitedeadletters
+
+  - name: a site has a problem and its disk fills
+    interval: 1m
+    input_series:
+      - series: 'mqtt_dq_site_up{node="ship"}'
+        values: '1x30'
+      - series: 'mqtt_dq_site_problem{node="ship"}'
+        values: '1x30'
+      - series: 'mqtt_dq_site_free_bytes{node="ship"}'
+        values: '900000-1000x30'
+      - series: 'mqtt_dq_site_up{node="fine"}'
+        values: '1x30'
+      - series: 'mqtt_dq_site_problem{node="fine"}'
+        values: '0x30'
+      - series: 'mqtt_dq_site_free_bytes{node="fine"}'
+        values: '900000x30'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MqttDqSiteNeedsAttention
+        exp_alerts:
+          - exp_labels: {severity: warning, node: ship}
+            exp_annotations:
+              summary: Site ship needs attention
+              description: Run mqtt-dq fleet to see the cause, such as a rejected configuration, an expiring certificate or low disk space.
+              runbook: docs/operations/alerts.md#mqttdqsiteneedsattention
+      - eval_time: 20m
+        alertname: MqttDqSiteVolumeFills
+        exp_alerts:
+          - exp_labels: {severity: warning, node: ship}
+            exp_annotations:
+              summary: A volume of site ship will be full within a day
+              description: Restore the site's throughput, or free some of its disk space.
+              runbook: docs/operations/alerts.md#mqttdqsitevolumefills

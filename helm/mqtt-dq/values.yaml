@@ -20,6 +20,10 @@ fullnameOverride: ""
 # Labels added to every object and pod.
 commonLabels: {}
 
+# The site's name in `${node}` and in status messages, not a Kubernetes node. Pods other than pod 0 append the last part
+# of their own name. Empty selects the pod's name, which is the same at every site.
+nodeName: ""
+
 # With the disk engine, each replica has its own volume, which remains after a scale-down, and more than one replica
 # requires shared subscriptions at the broker and the login Secret. 0 stops the service.
 replicaCount: 1

@@ -412,3 +412,23 @@ groups:
           summary: Bridge {{ $labels.bridge }} of site {{ $labels.node }} has dead letters
           description: Fix the cause at the site, then resend or delete the dead letters.
           runbook: docs/operations/alerts.md#mqttdqsitedeadletters
+
+      - alert: MqttDqSiteNeedsAttention
+        expr: max by (node) (mqtt_dq_site_problem and on (node) mqtt_dq_site_up == 1) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Site {{ $labels.node }} needs attention
+          description: Run mqtt-dq fleet to see the cause, such as a rejected configuration, an expiring certificate or low disk space.
+          runbook: docs/operations/alerts.md#mqttdqsiteneedsattention
+
+      - alert: MqttDqSiteVolumeFills
+        expr: max by (node) (predict_linear(mqtt_dq_site_free_bytes[6h], 24 * 3600) and on (node) mqtt_dq_site_up == 1) < 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A volume of site {{ $labels.node }} will be full within a day
+          description: Restore the site's throughput, or free some of its disk space.
+          runbook: docs/operations/alerts.md#mqttdqsitevolumefills

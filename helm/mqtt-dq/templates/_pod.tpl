@@ -3,10 +3,23 @@
 env:
   - name: JAVA_TOOL_OPTIONS
     value: {{ printf "-XX:+ExitOnOutOfMemoryError %s" .Values.jvmOptions | trim | quote }}
+  {{- $named := false }}
+  {{- range .Values.extraEnv }}{{ if eq .name "MQTT_DQ_NODE_NAME" }}{{ $named = true }}{{ end }}{{ end }}
+  {{- if and $named .Values.nodeName }}
+  {{- fail "Set either nodeName or MQTT_DQ_NODE_NAME in extraEnv, not both." }}
+  {{- else if .Values.nodeName }}
+  - name: MQTT_DQ_NODE_NAME
+    value: {{ .Values.nodeName | quote }}
+  - name: MQTT_DQ_KUBERNETES_POD_NAME
+    valueFrom:
+      fieldRef:
+        fieldPath: metadata.name
+  {{- else if not $named }}
   - name: MQTT_DQ_NODE_NAME
     valueFrom:
       fieldRef:
         fieldPath: metadata.name
+  {{- end }}
   - name: MANAGEMENT_SERVER_PORT
     value: "8081"
   {{- if .Values.secrets.asFiles }}

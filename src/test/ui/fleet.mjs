@@ -44,6 +44,13 @@ try {
   await page.getByLabel('Find a site').fill('PLANT-1999');
   await page.getByText('1 of 1 site,').waitFor();
 
+  await rows.first().click();
+  await page.getByRole('button', {name: 'Remove site'}).click();
+  await page.getByRole('button', {name: 'Remove', exact: true}).click();
+  await page.getByText('No matching sites.').waitFor();
+  await page.getByLabel('Find a site').fill('plant-1998');
+  await page.getByText('1 of 1 site,').waitFor();
+
   await stage('outage');
   await page.getByText('This list may be outdated').waitFor();
   assert.equal(await rows.count(), 1);

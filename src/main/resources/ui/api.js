@@ -69,6 +69,7 @@ export const replay = {
   exportUrl: (bridge, range) => `${BASE}bridges/${at(bridge)}/replay/export?${new URLSearchParams(range)}`,
 };
 export const fleet = query => call('GET', `fleet?${new URLSearchParams(query)}`);
+export const removeSite = name => call('DELETE', `fleet?name=${at(name)}`);
 export const countOrphans = bridge => call('GET', `orphans/${at(bridge)}`);
 export const purge = bridge => call('DELETE', `orphans/${at(bridge)}`);
 /** Where the messages of a bridge or queue are. */

@@ -118,8 +118,8 @@ function App() {
         <span>${data.cluster.engine_problems.join(' · ')}</span>
       </div>`}
     ${data?.config.last_reload.problems.length > 0 && html`<${ConfigBanner} config=${data.config} />`}
-    ${page === 'config' && data?.config.warnings && html`
-      <details class="banner warn">
+    ${(page === 'config' || page === undefined) && data?.config.warnings && html`
+      <details class="banner warn" open=${page === undefined && data.config.warnings.length <= 3}>
         <summary>Configuration warnings: ${data.config.warnings.length}</summary>
         <ul>${data.config.warnings.map(warning => html`<li key=${warning}>${warning}</li>`)}</ul>
       </details>`}
@@ -136,7 +136,7 @@ function App() {
         : page === 'queues'
           ? html`<${QueuePages} isV2=${data.config.defaults === 'v2'} name=${place[0]} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
         : page === 'fleet'
-          ? html`<${Fleet} />`
+          ? html`<${Fleet} act=${act} />`
         : page === 'first'
           ? html`<${FirstMessage} name=${place[0]} bridge=${data.bridges.find(bridge => bridge.name === place[0])} />`
         : page === 'bridges'

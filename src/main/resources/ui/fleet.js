@@ -2,7 +2,7 @@
 import {html, useEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {bytes, count, duration, some} from './format.js';
-import {Cell, StatusGlyph} from './parts.js';
+import {Cell, Confirm, StatusGlyph} from './parts.js';
 
 /** @typedef {'offline' | 'stale' | 'degraded' | 'behind' | 'ok'} Status */
 /**
@@ -12,7 +12,7 @@ import {Cell, StatusGlyph} from './parts.js';
 /**
  * @typedef {{name: string, status: Status, last_contact: ?string, version: ?string, waiting: ?number, oldest_age_ms: ?number,
  *     drop: ?number, dead_letters: ?number, config_hash: ?string, free_bytes: ?number, certificate_expiry: ?string, reason: ?string,
- *     bridges: Bridge[]}} Site
+ *     low_disk: boolean, bridges: Bridge[]}} Site
  */
 /**
  * @typedef {{time: string, problem: ?string, counts: Record<Status, number>, skipped: Record<string, number>, last_skipped: ?string,
@@ -110,7 +110,9 @@ function useSites(query) {
   return state;
 }
 
-export function Fleet() {
+/** @param {{act: (operation: () => Promise<unknown>, done: string) => Promise<void>}} props */
+export function Fleet({act}) {
+  const [retired, setRetired] = useState(null);
   const [query, setQuery] = useState(readQuery);
   useEffect(() => {
     const follow = () => setQuery(readQuery());
@@ -124,8 +126,12 @@ export function Fleet() {
     writeQuery(next);
   };
   const search = (/** @type {{target: HTMLInputElement}} */ event) => filter({search: event.target.value});
+  const remove = () => act(() => api.removeSite(retired), `${retired} removed.`).then(() => filter({}));
   return html`
     <h1 class="hidden" tabindex="-1">Fleet</h1>
+    <${Confirm} open=${retired !== null} danger title=${`Remove ${retired ?? 'the site'}?`} action="Remove" onConfirm=${remove} onClose=${() => setRetired(null)}>
+      <p>Its retained status is cleared at the broker. A site that still runs returns with its next report.</p>
+    <//>
     ${error && html`<div class="banner bad" role="alert">${error.message}</div>`}
     ${fleet && html`
       <${Notices} fleet=${fleet} />
@@ -151,7 +157,7 @@ export function Fleet() {
         : html`
           <div class="card list">
             <${Head} sort=${query.sort} setSort=${(/** @type {string} */ sort) => filter({sort})} />
-            <ul>${fleet.sites.map(site => html`<${SiteRow} key=${site.name} site=${site} now=${Date.parse(fleet.time)} />`)}</ul>
+            <ul>${fleet.sites.map(site => html`<${SiteRow} key=${site.name} site=${site} now=${Date.parse(fleet.time)} retire=${setRetired} />`)}</ul>
           </div>
           <p class="filters more">
             <span class="muted">${count(fleet.sites.length)} of ${some(fleet.matching, 'site')}${query.sort ? '' : ', worst first'}</span>
@@ -190,8 +196,8 @@ function Notices({fleet}) {
       </div>`}`;
 }
 
-/** @param {{site: Site, now: number}} props */
-function SiteRow({site, now}) {
+/** @param {{site: Site, now: number, retire: (name: string) => void}} props */
+function SiteRow({site, now, retire}) {
   const {name, status, last_contact: contact, reason, waiting, oldest_age_ms: oldest, drop, dead_letters: dead, free_bytes: free, version} = site;
   const validFor = site.certificate_expiry === null ? null : Date.parse(site.certificate_expiry) - now;
   const silent = status === 'offline' || status === 'stale';
@@ -209,7 +215,7 @@ function SiteRow({site, now}) {
           <${Cell} label="Oldest" value=${Boolean(oldest) && duration(oldest)} />
           <${Cell} label="Dropped" value=${Boolean(drop) && count(drop)} tone="dropped" />
           <${Cell} label="Dead letters" value=${Boolean(dead) && count(dead)} tone="dropped" />
-          <${Cell} label="Free disk" value=${free !== null && bytes(free)} />
+          <${Cell} label="Free disk" value=${free !== null && bytes(free)} tone=${site.low_disk ? 'scarce' : ''} />
           <${Cell} label="Certificate" value=${validFor !== null && (validFor <= 0 ? 'expired' : site.certificate_expiry?.slice(0, 10))}
                    tone=${validFor !== null && validFor < CERTIFICATE_WARNING ? 'scarce' : ''} />
           <${Cell} label="Config" value=${site.config_hash} tone="version" />
@@ -219,6 +225,7 @@ function SiteRow({site, now}) {
           ${reason && html`<li>${reason}</li>`}
           ${site.bridges.length === 0 && html`<li class="muted">No bridges reported.</li>`}
           ${site.bridges.map(bridge => html`<${BridgeLine} key=${bridge.name} bridge=${bridge} />`)}
+          <li class="change"><button onClick=${() => retire(name)}>Remove site</button></li>
         </ul>
       </details>
     </li>`;

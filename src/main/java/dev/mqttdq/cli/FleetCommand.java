@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -44,6 +45,13 @@ final class FleetCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print JSON, with each site's bridges.")
     boolean json;
 
+    @Option(
+            names = "--remove",
+            paramLabel = "SITE",
+            description = "Remove a retired site, and clear its retained status.")
+    @Nullable
+    String remove;
+
     @Mixin
     ServiceClient.Address address = new ServiceClient.Address();
 
@@ -53,6 +61,17 @@ final class FleetCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (remove != null) {
+            address.client(terminal)
+                    .send("DELETE", ServiceClient.BRIDGE_API + "/fleet?name=" + ServiceClient.encode(remove), null);
+            terminal.out()
+                    .println(
+                            json
+                                    ? Json.pretty(
+                                            Json.object().put("name", remove).put("removed", true))
+                                    : "Removed site " + remove + ".");
+            return ExitCode.OK;
+        }
         JsonNode fleet = address.client(terminal)
                 .get(ServiceClient.BRIDGE_API + "/fleet?limit=" + limit + "&status=" + ServiceClient.encode(status)
                         + "&search=" + ServiceClient.encode(search) + "&sort=" + ServiceClient.encode(sort));

@@ -9,6 +9,7 @@ import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.store.engine.Engine;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
@@ -37,6 +38,12 @@ final class FleetMonitor implements Fleet, SmartLifecycle, ConfigurationListener
     @Override
     public Optional<FleetView> view() {
         return Optional.ofNullable(subscriber).map(FleetSubscriber::view);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> remove(String site) {
+        FleetSubscriber active = subscriber;
+        return active == null ? CompletableFuture.completedFuture(false) : active.remove(site);
     }
 
     @Override

@@ -6,12 +6,15 @@ import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MessageListener;
+import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -21,12 +24,16 @@ import dev.mqttdq.mqtt.client.RenewedFiles;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.InboundPublish;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.Engine;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +52,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
     private static final int MAX_PENDING_BYTES = 2 << 20;
     private static final Duration ENGINE_POLL = Duration.ofSeconds(1);
     private static final Duration SUBACK_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration SAVE_INTERVAL = Duration.ofSeconds(30);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -97,6 +105,39 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
 
     FleetView view() {
         return table.view(problem);
+    }
+
+    CompletableFuture<Boolean> remove(String site) {
+        CompletableFuture<Boolean> result = new CompletableFuture<>();
+        loop.execute(() -> table.topicOf(site)
+                .ifPresentOrElse(
+                        topic -> clear(
+                                topic + NotifySettings.REPORT_SUFFIX,
+                                result,
+                                () -> clear(topic, result, () -> {
+                                    table.remove(site);
+                                    save();
+                                    result.complete(true);
+                                })),
+                        () -> result.complete(false)));
+        return result.orTimeout(REMOVAL_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    private void clear(String topic, CompletableFuture<?> result, Runnable next) {
+        // The connection is a dedicated one, which has both roles.
+        if (!(connection instanceof PublishingConnection publisher)) {
+            result.completeExceptionally(new IOException("not connected to " + broker.called()));
+            return;
+        }
+        publisher.publish(
+                new OutboundPublish(topic, new byte[0], Qos.AT_LEAST_ONCE, true, MessageProperties.NONE), refusal -> {
+                    if (refusal == null) {
+                        loop.execute(next);
+                    } else {
+                        result.completeExceptionally(new IOException("clearing " + Printable.of(topic) + " failed ("
+                                + refusal.getMessage() + "); allow this account to publish there"));
+                    }
+                });
     }
 
     void start() {

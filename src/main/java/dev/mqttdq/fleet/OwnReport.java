@@ -32,24 +32,27 @@ final class OwnReport implements InstanceReport {
     private final Engine engine;
     private final MessageQueues queues;
     private final Supplier<Optional<Instant>> certificateExpiry;
+    private final Supplier<Optional<String>> certificateProblem;
 
     @Autowired
     OwnReport(ConfigurationService configurations, Engine engine, MessageQueues queues, Certificates certificates) {
-        this(configurations, engine, queues, certificates::earliest);
+        this(configurations, engine, queues, certificates::earliest, certificates::problem);
     }
 
     OwnReport(
             ConfigurationService configurations,
             Engine engine,
             MessageQueues queues,
-            Supplier<Optional<Instant>> certificateExpiry) {
+            Supplier<Optional<Instant>> certificateExpiry,
+            Supplier<Optional<String>> certificateProblem) {
+        this.certificateProblem = certificateProblem;
         this.configurations = configurations;
         this.engine = engine;
         this.queues = queues;
         this.certificateExpiry = certificateExpiry;
     }
 
-    /** The conditions of the {@code status} command, except for unreachable peers, which report for themselves. */
+    /** What {@code status} reports, apart from bridges, likely mistakes, and peers, which report for themselves. */
     @Override
     public @Nullable String problem() {
         if (configurations.state().isRejected()) {
@@ -64,6 +67,8 @@ final class OwnReport implements InstanceReport {
                         .findFirst()
                         .map(queue -> "queue " + queue.definition().name() + ": "
                                 + queue.stats().problem()))
+                .or(configurations::nameQuestion)
+                .or(certificateProblem)
                 .orElse(null);
     }
 

@@ -33,6 +33,9 @@ public record Site(
     /** The threshold of the alert for old backlogs. */
     private static final Duration BEHIND = Duration.ofMinutes(10);
 
+    /** Less than the segment files of one bridge can take with the default settings. */
+    private static final long LOW_DISK_BYTES = 256L << 20;
+
     /** From worst to best. */
     public enum Status implements Labelled {
         OFFLINE,
@@ -79,8 +82,28 @@ public record Site(
                 .filter(bridge -> !bridge.healthy())
                 .findFirst()
                 .map(bridge -> bridge.name() + ": " + Objects.requireNonNullElse(bridge.reason(), bridge.status()))
-                .or(() -> Optional.ofNullable(instance().problem()))
+                .or(() -> Optional.ofNullable(problem()))
                 .orElse(deadLetters == 0 ? null : deadLetters + (deadLetters == 1 ? " dead letter" : " dead letters"));
+    }
+
+    /** The causes for attention apart from its bridges; null if there is none. */
+    public @Nullable String problem() {
+        Instant expiry = instance().certificateExpiry();
+        String reported = instance().problem();
+        // Release 0.5.0 reports only the date, and a site's own clock may be wrong.
+        if (reported == null && expiry != null && lastContact != null && expiry.isBefore(lastContact)) {
+            reported = "a certificate expired at " + expiry;
+        }
+        if (!hasLowDisk()) {
+            return reported;
+        }
+        return (reported == null ? "" : reported + "; ") + "only "
+                + (Objects.requireNonNull(instance().freeBytes()) >> 20) + " MB of disk space are free";
+    }
+
+    public boolean hasLowDisk() {
+        Long free = instance().freeBytes();
+        return free != null && free < LOW_DISK_BYTES;
     }
 
     public Report.Instance instance() {

@@ -15,8 +15,10 @@ import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -39,7 +41,7 @@ final class SiteTable {
     private static final int MAX_REPLACED = 8;
 
     /** A scrape has this many lines for each site and for each bridge. Each repeats their names, beside about this many bytes. */
-    private static final int SITE_SERIES = 4;
+    private static final int SITE_SERIES = 6;
 
     private static final int BRIDGE_SERIES = 7;
     private static final int SERIES_BYTES = 64;
@@ -149,11 +151,7 @@ final class SiteTable {
     private void acceptStatus(String name, InboundPublish publish) {
         Site known = sites.getOrDefault(name, new Site(name, false, null, null, false));
         if (publish.payload().length == 0) {
-            bridges -= known.bridges().size();
-            bytes -= weight(sites.remove(name));
-            seen.remove(name);
-            replaced.remove(name);
-            changes++;
+            remove(name);
             return;
         }
         JsonNode message = JsonMapper.shared().readTree(publish.payload());
@@ -178,6 +176,28 @@ final class SiteTable {
             seen.add(name);
             noteReplaced(known, next);
         }
+    }
+
+    void remove(String name) {
+        Site known = sites.remove(name);
+        if (known != null) {
+            bridges -= known.bridges().size();
+            bytes -= weight(known);
+            seen.remove(name);
+            replaced.remove(name);
+            changes++;
+        }
+    }
+
+    /** The status topic of a listed site. */
+    Optional<String> topicOf(String name) {
+        if (!sites.containsKey(name)) {
+            return Optional.empty();
+        }
+        Iterator<String> levels = List.of(name.split("/", -1)).iterator();
+        return Optional.of(Stream.of(settings.topic().value().split("/", -1))
+                .map(level -> level.equals("+") ? levels.next() : level)
+                .collect(Collectors.joining("/")));
     }
 
     /** A restart replaces a process for good. If a replaced one reports again, two are running under one name. */

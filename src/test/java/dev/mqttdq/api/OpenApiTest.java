@@ -49,6 +49,8 @@ class OpenApiTest {
     /** They need a file, another server, dead letters of queues, or a running bridge. */
     private static final Set<String> NOT_IN_FAKES = Set.of(
             "replaceConfig",
+            "siteRenamed",
+            "siteCopied",
             "differences",
             "goBack",
             "testRemote",
@@ -131,6 +133,8 @@ class OpenApiTest {
         "DELETE, /bridges/{bridge}/replay,  /bridges/to-cloud/replay,       409",
         "GET,    /fleet,                       /fleet?sort=-free_bytes,        200",
         "GET,    /fleet,                       /fleet?sort=colour,             400",
+        "DELETE, /fleet,                       /fleet?name=nobody,             404",
+        "POST,   /site/renamed,                /site/renamed,                  409",
     })
     void responsesMatchTheSpecification(String method, String path, String request, int status) throws Exception {
         assertAnswer(method, path, PluginApi.BASE + request, "", status);
@@ -321,6 +325,8 @@ class OpenApiTest {
                         "POST /bridges/{bridge}/test",
                         "POST /config/versions/{version}",
                         "POST /remotes/{remote}/test",
+                        "POST /site/copied",
+                        "POST /site/renamed",
                         "PUT /config");
     }
 

@@ -581,4 +581,15 @@ class HelmChartTest {
                     .toList();
         }
     }
+
+    @Test
+    void aSiteGetsItsNameFromAValueOrAVariable() {
+        assertThat(String.valueOf(statefulSet(template().set("nodeName", "plant-7"))))
+                .contains("{name=MQTT_DQ_NODE_NAME, value=plant-7}", "MQTT_DQ_KUBERNETES_POD_NAME")
+                .containsOnlyOnce("MQTT_DQ_NODE_NAME");
+        assertThat(String.valueOf(statefulSet(
+                        template().set("extraEnv[0].name", "MQTT_DQ_NODE_NAME").set("extraEnv[0].value", "ship"))))
+                .contains("{name=MQTT_DQ_NODE_NAME, value=ship}")
+                .containsOnlyOnce("MQTT_DQ_NODE_NAME");
+    }
 }

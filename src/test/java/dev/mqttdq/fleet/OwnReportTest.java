@@ -78,7 +78,11 @@ class OwnReportTest {
                 new Class<?>[] {MessageQueues.class},
                 (proxy, method, arguments) -> List.of());
         return new OwnReport(
-                service, new DiskEngine(service.current(), InstantSource.system()), none, () -> Optional.of(EXPIRY));
+                service,
+                new DiskEngine(service.current(), InstantSource.system()),
+                none,
+                () -> Optional.of(EXPIRY),
+                Optional::empty);
     }
 
     /** As headquarters reads it. */

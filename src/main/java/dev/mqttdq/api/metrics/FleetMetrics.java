@@ -14,6 +14,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.ToDoubleBiFunction;
 import java.util.function.ToDoubleFunction;
@@ -60,6 +61,16 @@ public final class FleetMetrics implements MultiCollector {
                     (fleet, site) -> site.lastContact() == null
                             ? Double.NaN
                             : site.lastContact().getEpochSecond()),
+            ofSites(
+                    "problem",
+                    "1 while the site has a problem apart from its bridges, such as a rejected configuration",
+                    (fleet, site) -> flag(site.problem() != null || site.nameShared())),
+            ofSites(
+                    "free_bytes",
+                    "Free space on the site's fullest volume",
+                    (fleet, site) -> Optional.ofNullable(site.instance().freeBytes())
+                            .map(Long::doubleValue)
+                            .orElse(Double.NaN)),
             ofBridges("bridge_ok", "1 if the bridge is ok or disabled", bridge -> flag(bridge.healthy())),
             ofBridges("waiting", "Messages in the backlog", Report.Bridge::waiting),
             ofBridges("disk_bytes", "Bytes of the bridge's files", Report.Bridge::diskBytes),

@@ -6,16 +6,19 @@ import dev.mqttdq.fleet.FleetView;
 import dev.mqttdq.fleet.Report;
 import dev.mqttdq.fleet.Site;
 import dev.mqttdq.fleet.SiteOrder;
+import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
@@ -81,6 +84,21 @@ class FleetController {
         return PluginApi.json(json);
     }
 
+    /** The name is in the query, because it can contain slashes. */
+    @DeleteMapping(PluginApi.BASE + "/fleet")
+    ResponseEntity<Void> remove(@RequestParam(defaultValue = "") String name) {
+        try {
+            if (!fleet.remove(name).join()) {
+                throw new ResponseStatusException(HttpStatus.NOT_FOUND, "No site has this name");
+            }
+            return ResponseEntity.noContent().build();
+        } catch (CompletionException e) {
+            String cause =
+                    e.getCause() instanceof IOException failure ? failure.getMessage() : "the broker does not respond";
+            throw new ResponseStatusException(HttpStatus.SERVICE_UNAVAILABLE, "Cannot remove the site: " + cause, e);
+        }
+    }
+
     /** The sort is stable, so that equal sites stay worst first. */
     private static Comparator<Site> order(String sort) {
         boolean descending = sort.startsWith("-");
@@ -122,6 +140,7 @@ class FleetController {
                 .put("dead_letters", report == null ? null : site.sum(Report.Bridge::deadLetters))
                 .put("config_hash", site.instance().configHash())
                 .put("free_bytes", site.instance().freeBytes())
+                .put("low_disk", site.hasLowDisk())
                 .put("certificate_expiry", expiry == null ? null : expiry.toString())
                 .put("reason", site.reason())
                 .putPOJO("bridges", site.bridges());

@@ -188,7 +188,7 @@ public final class ConfigurationRules {
         if (prefix != null && !findings.concern(path + ".strip_prefix")) {
             bridge.filterTopic().all().stream()
                     .filter(filter -> !prefix.begins(filter.delivered()))
-// An unpacked message has at least one level more than its batch.
+                    // An unpacked message has at least one level more than its batch.
                     .filter(filter -> !prefix.begins(
                             bridge.unbatch() && !filter.value().endsWith("#")
                                     ? new TopicFilter(filter.value() + "/+")

@@ -46,8 +46,9 @@ final class LoopFinder {
     /** Returns one loop for each set of bridges. */
     static List<Loop> among(Collection<BridgeSettings> bridges) {
         LoopFinder finder = new LoopFinder(bridges);
-        finder.bridges.forEach(
-                bridge -> bridge.filterTopic().all().forEach(filter -> finder.follow(bridge, TopicPattern.of(filter.delivered()))));
+        finder.bridges.forEach(bridge -> bridge.filterTopic()
+                .all()
+                .forEach(filter -> finder.follow(bridge, TopicPattern.of(filter.delivered()))));
         return finder.loops;
     }
 

@@ -44,9 +44,9 @@ public final class Certificates implements RuntimeWarnings {
         return expiries;
     }
 
-    /** What needs attention at this site, without file names; null if nothing does. A broker's certificate is not the site's. */
-    public @Nullable String problem() {
-        return problem;
+    /** What needs attention at this site, without file names. A broker's certificate is not the site's. */
+    public Optional<String> problem() {
+        return Optional.ofNullable(problem);
     }
 
     /** Of this site's own certificates. That of a common broker would be the same at all sites, and hide later dates. */
