@@ -38,7 +38,7 @@ export function QueueForm({queue, isV2, onClose, onSaved}) {
     event.preventDefault();
     try {
       const saved = existing ? await api.changeQueue(queue.name, body(values)) : await api.createQueue(body(values));
-      onSaved(saved.name);
+      onSaved(saved.name, saved.warnings ?? []);
     } catch (refusal) {
       setProblem(refusal.message);
     }

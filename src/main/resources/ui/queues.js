@@ -20,6 +20,7 @@ export function QueuePages({isV2, name, live: {data: queues, error, refresh}, hi
   const [form, setForm] = useState(null);
   const [asked, setAsked] = useState(null);
   const [renaming, setRenaming] = useState(false);
+  const [noted, setNoted] = useState({warnings: []});
   const change = async (operation, done) => {
     await act(operation, done);
     await refresh();
@@ -29,11 +30,14 @@ export function QueuePages({isV2, name, live: {data: queues, error, refresh}, hi
   }
   const queue = queues.find(one => one.name === name);
   return html`
+    ${noted.name === name && noted.warnings.filter(warning => !queue?.warnings?.includes(warning)).map(warning => html`
+      <div key=${warning} class="banner warn" role="status">${warning}</div>`)}
     ${name === undefined
       ? html`<${QueueList} queues=${queues} history=${history} view=${view} setView=${setView} add=${() => setForm({})} />`
       : html`<${QueuePage} name=${name} queue=${queue} track=${history.of(name)} act=${change} edit=${() => setForm(queue)}
                            rename=${() => setRenaming(true)} remove=${() => setAsked(queue)} />`}
-    ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} isV2=${isV2} onClose=${() => setForm(null)} onSaved=${saved => {
+    ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} isV2=${isV2} onClose=${() => setForm(null)} onSaved=${(saved, warnings) => {
+      setNoted({name: saved, warnings});
       setForm(null);
       change(async () => {}, `${saved} saved.`);
       location.hash = addressOf.queue(saved);

@@ -10,10 +10,12 @@ import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.config.reload.DeploymentCheck;
 import dev.mqttdq.config.source.ConfigFile;
+import dev.mqttdq.config.source.EnvironmentNames;
 import dev.mqttdq.config.validation.CredentialFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.slf4j.event.Level;
 import picocli.CommandLine.Command;
@@ -64,7 +66,13 @@ final class CheckCommand implements Callable<Integer> {
             throw CommandFailure.invalid(file, e);
         }
         List<Notice> notices = new ArrayList<>(configuration.notices());
-        if (new ConfigFile(file).tree().isEmpty()) {
+        Map<String, Object> tree = new ConfigFile(file).tree();
+        if (!withEnvironment) {
+            new EnvironmentNames(tree)
+                    .warnings(System.getenv().keySet(), terminal.variables()::apply)
+                    .forEach(text -> notices.add(new Notice(Level.WARN, text)));
+        }
+        if (tree.isEmpty()) {
             notices.add(new Notice(Level.WARN, file + ConfigFile.IS_EMPTY));
         }
         notices.addAll(CredentialFiles.check(configuration));

@@ -26,6 +26,11 @@ public final class NearestName {
                         <= Math.max(sought.length(), uniform(name).length()));
     }
 
+    /** Whether the names differ only by a slip of the finger: one letter, or two in a long name. */
+    public static boolean isTypo(String unknown, String known) {
+        return distance(uniform(unknown), uniform(known)) <= (known.length() > 5 ? 2 : 1);
+    }
+
     /** Normalizes snake, kebab and camel case to one form. */
     public static String uniform(String name) {
         return name.replace("-", "").replace("_", "").toLowerCase(Locale.ROOT);

@@ -11,6 +11,7 @@ import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.validation.LikelyMistakes;
 import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.queues.MessageQueues;
@@ -116,7 +117,7 @@ class QueuesController {
     ResponseEntity<?> create(HttpServletRequest request) throws IOException {
         Map<String, Object> body = body(request);
         requireEnabled();
-        List<String> ignored = ignoreEmqxFields(body);
+        List<String> warnings = new ArrayList<>(ignoreEmqxFields(body));
         EmqxQueueFields.resolveLimitAliases(body, Map.of());
         // A peer has already validated the request, and an auto-created queue may have a name that the API rejects.
         boolean fromPeer = Forwarding.isForwarded(request);
@@ -124,6 +125,9 @@ class QueuesController {
                 ? MessageQueueReader.stored(body)
                 : MessageQueueReader.created(body, configured().queues());
         request.setAttribute(AuditLog.WHAT, settings.name());
+        if (!fromPeer) {
+            warnings.addAll(logged(MessageQueueReader.warnings(body, null, settings)));
+        }
         String former = settings.renamedFrom();
         if (!fromPeer && former != null && routing.exists(former, request)) {
             throw new QueueRefusedException(
@@ -133,26 +137,30 @@ class QueuesController {
             Answer answer = routing.forward(
                     settings.name(), request, JSON.writeValueAsBytes(EffectiveConfiguration.queue(settings, Map.of())));
             Map<String, Object> response = JSON.readerForMapOf(Object.class).readValue(answer.body());
-            return PluginApi.json(HttpStatus.valueOf(answer.status()), withWarnings(response, ignored));
+            return PluginApi.json(HttpStatus.valueOf(answer.status()), withWarnings(response, warnings));
         }
         QueueView created = queues.create(settings);
-        configured().queues().warnings(settings).forEach(text -> log.warn("Queue {}: {}", settings.name(), text));
+        LikelyMistakes.ofQueue(settings, configured().queues())
+                .forEach(text -> log.warn("Queue {}: {}", settings.name(), text));
         Map<String, Object> tree = tree(created, freeBytes());
         routing.describeElsewhere(settings.name(), request)
                 .ifPresent(owned -> List.of("node", "stats").forEach(field -> tree.put(field, owned.path(field))));
         JsonNode stats = JSON.valueToTree(tree.get("stats"));
         if (!stats.path("local_connected").asBoolean()) {
             String problem = stats.path("problem").stringValue(null);
-            tree.put(
-                    "warnings",
-                    List.of("nothing is stored yet, because the queue is not subscribed at the local broker: "
-                            + (problem == null ? "no response from the broker" : problem)));
+            warnings.add(
+                    0,
+                    "nothing is stored yet, because the queue is not subscribed at the local broker: "
+                            + (problem == null ? "no response from the broker" : problem));
         }
-        return PluginApi.json(withWarnings(tree, ignored));
+        return PluginApi.json(withWarnings(tree, warnings));
     }
 
     private static List<String> ignoreEmqxFields(Map<String, Object> body) {
-        List<String> warnings = EmqxQueueFields.removeUnsupported(body);
+        return logged(EmqxQueueFields.removeUnsupported(body));
+    }
+
+    private static List<String> logged(List<String> warnings) {
         warnings.forEach(warning -> log.warn("Queue API: {}", warning));
         return warnings;
     }
@@ -172,13 +180,15 @@ class QueuesController {
             throws IOException {
         Map<String, Object> body = body(request);
         MessageQueueSettings present = found(name).definition().settings();
-        List<String> ignored = ignoreEmqxFields(body);
+        List<String> warnings = new ArrayList<>(ignoreEmqxFields(body));
         EmqxQueueFields.resolveLimitAliases(body, EffectiveConfiguration.queue(present, Map.of()));
         QueueView updated = queues.update(
                 partial
                         ? MessageQueueReader.patched(present, body, configured().queues())
                         : MessageQueueReader.updated(present, body, configured().queues()));
-        return PluginApi.json(withWarnings(tree(updated, freeBytes()), ignored));
+        warnings.addAll(logged(
+                MessageQueueReader.warnings(body, present, updated.definition().settings())));
+        return PluginApi.json(withWarnings(tree(updated, freeBytes()), warnings));
     }
 
     @GetMapping({QUEUE, QUEUE_TOO})
@@ -273,6 +283,7 @@ class QueuesController {
         request.setAttribute(AuditLog.WHAT, body.keySet());
         queues.options(
                 MessageQueueReader.options(queues.options(), body, configured().queues()));
+        logged(MessageQueueReader.warnings(body));
         if (configured().engine().isShared()) {
             return ResponseEntity.noContent().build();
         }
@@ -377,7 +388,7 @@ class QueuesController {
         }
         tree.put("stats", queue.stats());
         tree.put("free_bytes", freeBytes);
-        List<String> warnings = configuration.queues().warnings(settings);
+        List<String> warnings = LikelyMistakes.ofQueue(settings, configuration.queues());
         if (!warnings.isEmpty()) {
             tree.put("warnings", warnings);
         }

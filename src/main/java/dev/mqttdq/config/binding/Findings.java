@@ -57,7 +57,10 @@ public final class Findings {
         return problems.stream().anyMatch(problem -> problem.key().equals(key));
     }
 
-    public void throwIfAny() {
+    /** Whether this key already has a warning, which a second one would only restate. */
+public boolean warnsOf(String key) { return notices.stream().anyMatch(notice -> notice.text().startsWith(key + " ")); }
+
+public void throwIfAny() {
         if (!problems.isEmpty()) {
             throw new InvalidConfigurationException(problems.stream().distinct().toList());
         }

@@ -134,7 +134,10 @@ public record Setting(
         Object value = value(record);
         return value != null
                 && ((nullable && byDefault.isEmpty())
-                        || !value.equals(Objects.requireNonNull(type).parser().apply(byDefault)));
+                        || !value.equals(Objects.requireNonNull(type)
+                                .parser()
+                                .apply(byDefault.replace(
+                                        "<name>", record instanceof BridgeSettings bridge ? bridge.name() : ""))));
     }
 
     /** Its value in a record; null if it is unset or its group is absent. */

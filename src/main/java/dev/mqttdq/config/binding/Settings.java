@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,28 +117,19 @@ public final class Settings<R> {
         return name.isEmpty() || keys.keySet().stream().anyMatch(key -> key.startsWith(group));
     }
 
-    /** The error message for an unknown name, which suggests the nearest key from the point where the name stops matching. */
-    String unknown(String name) {
-        int known = 0;
-        for (int dot = name.indexOf('.'); dot > 0 && isGroup(name.substring(0, dot)); dot = name.indexOf('.', known)) {
-            known = dot + 1;
+    /** The error message for an unknown name. */
+    public String unknown(String name, @Nullable Object value) {
+        return new KeyAdvice(this, name, value).text();
+    }
+
+    /** The record of the group with this key, which is empty or ends with a dot. */
+    Class<?> typeAt(String group) {
+        for (Setting setting : byComponent.values()) {
+            if (setting.below() != null && group.startsWith(setting.key() + ".")) {
+                return setting.below().typeAt(group.substring(setting.key().length() + 1));
+            }
         }
-        String group = name.substring(0, known);
-        String sought = name.substring(known);
-        Stream<String> there =
-                byKey.keySet().stream().filter(key -> key.startsWith(group)).map(key -> key.substring(group.length()));
-        // For a mistyped section, suggest a section and not one of its settings.
-        boolean isSection = type == Configuration.class && known == 0;
-        String typed = isSection ? section(sought) : sought;
-        List<String> candidates = (isSection ? there.map(Settings::section) : there).toList();
-        String nearest = Findings.unknown(typed, candidates);
-        // Such as 'enabled' for 'enable', which another section does have.
-        boolean mayBeTypo = NearestName.similar(typed, candidates)
-                .filter(key -> key.startsWith(typed) || typed.startsWith(key))
-                .isPresent();
-        return MisplacedKeys.placeOf(sought, this, type == Configuration.class)
-                .map(place -> (mayBeTypo ? nearest + "; otherwise " : "unknown key here; ") + place)
-                .orElse(nearest);
+        return type;
     }
 
     /** The first part of a key. */

@@ -40,6 +40,13 @@ public final class SettingsReader {
 
     private static final Settings<BrokerSettings> BROKER = new Settings<>(BrokerSettings.class);
 
+    /** The settings that a record's constructor can replace, so that no later rule sees the written value. */
+    private static final Map<String, String> OVERRIDDEN = new TreeMap<>(Map.of(
+            "pool_size", "with batch.topic or the profile azure-iot-hub, which use one connection",
+            "connections", "with clientid, which uses one connection",
+            "proto_ver", "with a profile that supports only MQTT 3.1.1",
+            "key_expression", "without is_lastvalue = true"));
+
     private final Findings findings;
     private final Function<String, @Nullable String> environment;
     private final Path dataDir;
@@ -144,7 +151,17 @@ public final class SettingsReader {
             values.putIfAbsent(section + "untyped", Set.copyOf(untyped));
             values.putIfAbsent(section + Settings.DEFAULTS, defaults);
         }
-        return settings.create("", values);
+        R record = settings.create("", values);
+        OVERRIDDEN.forEach((key, cause) -> {
+            Setting setting = settings.byKey().get(key);
+            if (setting != null
+                    && tree.containsKey(key)
+                    && !tree.get(key).toString().equals(setting.byDefault())
+                    && !Objects.equals(values.get(key), setting.value(record))) {
+                findings.warn(SettingsTree.dotted(path, key) + " has no effect " + cause);
+            }
+        });
+        return record;
     }
 
     /** Looks ahead, because the local broker is read before these settings. */

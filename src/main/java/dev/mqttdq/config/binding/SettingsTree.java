@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -130,9 +131,15 @@ public final class SettingsTree {
             }
         } else if (!settings.isGroup(name)) {
             // Do not show the value: the key may be a mistyped password key.
-            findings.refuse(dotted(path, name), settings.unknown(name));
+            findings.refuse(dotted(path, name), settings.unknown(name, value));
         } else if (!isEmpty(value)) {
-            findings.refuse(dotted(path, name), "must be a map");
+            String main = Stream.of(".enable", ".enabled", ".server", ".at", ".source", ".topic")
+                    .map(name::concat)
+                    .filter(settings.byKey()::containsKey)
+                    .findFirst()
+                    .map(one -> "; its main setting is '" + one + "'")
+                    .orElse("");
+            findings.refuse(dotted(path, name), "must be a map" + main);
         } else if (!name.isEmpty()) {
             below(values, name);
         }

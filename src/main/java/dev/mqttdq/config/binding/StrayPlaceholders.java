@@ -1,7 +1,9 @@
 package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.settings.EngineSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.value.SitePlaceholders;
+import dev.mqttdq.key.KeyExpression;
 import dev.mqttdq.message.TopicTemplate;
 import java.util.Locale;
 import java.util.Objects;
@@ -19,8 +21,20 @@ final class StrayPlaceholders {
             "\\$\\{\\??([A-Za-z_][\\w.-]{0,99})(?::[^}]{0,200})?}|\\$\\(([A-Z_]\\w{0,99})\\)|\\{\\{ *\\.?([\\w.]{1,99}) *}}"
                     + "|^\\$([A-Z][A-Z0-9_]{3,99})$|^%([A-Z][A-Z0-9_]{2,99})%$");
 
+    /** Forms that would be too frequent in a random password or a regular expression. */
+    private static final Pattern LOOSE = Pattern.compile(
+            "(?<![$])\\{ *([A-Za-z_][\\w.-]{0,99}) *}|<([A-Za-z_][\\w.-]{0,99})>|%([A-Za-z_]\\w{2,99})%|%([hucn])\\b"
+                    + "|\\$[{(\\[]? *([A-Za-z_]\\w{0,99})}?");
+
+    private static final Pattern BARE_VARIABLE = Pattern.compile("\\b(EMQXDQ_\\w{1,99})");
+
+    /** The topic levels of brokers, cloud providers and the Homie convention. */
+    private static final Pattern RESERVED_LEVEL = Pattern.compile(
+            "\\$(SYS|CONTROL|EDC|sys|share|queue|q|stream|delayed|exclusive|oshare|local|events|file|aws|iothub|edgehub|dps|az|rid|version|oc|thing|sparkplug"
+                    + "|homie|state|name|nodes|stats|fw|mac|localip|online|type|properties|datatype|unit|format|settable|retained|target|description|extensions|implementation|broadcast|alert|log)");
+
     private static final Pattern HOST =
-            Pattern.compile("(?i)host_?name|host|computername|node(_?name)?|site(_?id|_?name)?");
+            Pattern.compile("(?i)h|n|host_?name|host|computername|node(_?name)?|site(_?name)?");
 
     private StrayPlaceholders() {}
 
@@ -41,7 +55,18 @@ final class StrayPlaceholders {
                                     + " the configuration")
                     : Optional.empty();
         }
-        for (Matcher found = PLACEHOLDER.matcher(text); found.find(); ) {
+        boolean isFreeText =
+                kind == SettingType.Kind.SECRET || setting.component().getType() == KeyExpression.class;
+        // LikelyMistakes explains a misspelled ${topic}, which sends all messages to one topic.
+String rest = setting.component().getType() == TopicTemplate.class && !text.contains(TopicTemplate.PLACEHOLDER) ? text.replaceAll("(?i)[$<{%(]+topic", "") : text;
+return first(PLACEHOLDER, setting, text)
+                .or(() -> first(BARE_VARIABLE, setting, text))
+                .or(() -> isFreeText ? Optional.empty() : first(LOOSE, setting, rest));
+    }
+
+    private static Optional<String> first(Pattern form, Setting setting, String text) {
+        SettingType.Kind kind = Objects.requireNonNull(setting.type()).kind();
+        for (Matcher found = form.matcher(text); found.find(); ) {
             if (!isKnown(setting, found.group())) {
                 String name = name(found);
                 boolean mayBeShown = kind != SettingType.Kind.SECRET
@@ -56,7 +81,8 @@ final class StrayPlaceholders {
     private static boolean isKnown(Setting setting, String placeholder) {
         return (placeholder.equals(TopicTemplate.PLACEHOLDER)
                         && setting.component().getType() == TopicTemplate.class)
-                || placeholder.equals(setting.byDefault())
+                || setting.byDefault().equals(placeholder)
+                || RESERVED_LEVEL.matcher(placeholder).matches()
                 // Kafka's configuration providers expand these.
                 || (setting.component().getDeclaringRecord() == EngineSettings.Kafka.class && placeholder.contains(":"))
                 || (SiteValues.appliesTo(setting) && SitePlaceholders.occurIn(placeholder));
@@ -74,8 +100,20 @@ final class StrayPlaceholders {
         if (!Objects.requireNonNull(setting.type()).takesVariables()) {
             return NO_VARIABLES;
         }
+        if (setting.byDefault().equalsIgnoreCase("${" + name + "}")) {
+            return "write " + setting.byDefault();
+        }
+        if (name.matches("(?i)u|c|username|client_?id")
+                && setting.component().getDeclaringRecord() == MessageQueuesSettings.Rule.class) {
+            return "write one rule for each user or client";
+        }
+        if (SiteValues.appliesTo(setting) && name.matches("(?i)site[_.-]?id")) {
+            return "write ${site_id}";
+        }
         if (name.equalsIgnoreCase("topic")) {
-            return "only remote_topic replaces ${topic}";
+            return setting.component().getType() == TopicTemplate.class
+                    ? "write ${topic}"
+                    : "only remote_topic replaces ${topic}";
         }
         if (SiteValues.appliesTo(setting) && HOST.matcher(name).matches()) {
             return "write ${node} for the node name, which is the host name by default";

@@ -80,7 +80,7 @@ public record ServerAddress(String host, int port, @Nullable String variable) {
         return port == other.port && (host.equalsIgnoreCase(other.host) || isThisMachine() && other.isThisMachine());
     }
 
-    private boolean isThisMachine() {
+    public boolean isThisMachine() {
         return THIS_MACHINE.matcher(host).matches();
     }
 

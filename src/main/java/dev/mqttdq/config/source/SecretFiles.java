@@ -23,6 +23,11 @@ public final class SecretFiles {
         return name -> read(name, System::getenv);
     }
 
+    /** A shell that reads an environment file with CRLF line ends leaves the CR in each value. */
+    static String withoutCarriageReturn(String value) {
+        return value.endsWith("\r") ? value.substring(0, value.length() - 1) : value;
+    }
+
     /** The content of a file, without a trailing newline. */
     public static String text(Path file) throws IOException {
         return RegularFile.text(file).replaceFirst("\\R\\z", "");
@@ -31,9 +36,9 @@ public final class SecretFiles {
     static @Nullable String read(String name, Function<String, @Nullable String> system) {
         String value = system.apply(name);
         String directory = system.apply(DIRECTORY);
-        Path file = Path.of(String.valueOf(directory), name);
+        Path file = Path.of(withoutCarriageReturn(String.valueOf(directory)), name);
         if (value != null || directory == null || !Files.exists(file)) {
-            return value;
+            return value == null ? null : withoutCarriageReturn(value);
         }
         try {
             return text(file);

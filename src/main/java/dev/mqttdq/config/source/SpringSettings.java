@@ -56,6 +56,11 @@ public final class SpringSettings {
             merged = SettingsTree.merged(merged, layers.get(i));
             if (sources.get(i) instanceof SystemEnvironmentPropertySource variables) {
                 merged = SettingsTree.merged(merged, SettingsTree.of(Settings.ALL, names.read(variables), findings));
+                List<String> all = List.of(variables.getPropertyNames());
+                names.warnings(all, variables::getProperty).forEach(findings::warn);
+                new EnvironmentNames(layers.stream().reduce(merged, SettingsTree::merged))
+                        .unreferenced(all)
+                        .forEach(findings::warn);
             }
         }
         return merged;

@@ -12,6 +12,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.AutoCreate;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.settings.NotifySettings;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.MemoryBudget;
@@ -335,7 +336,9 @@ public final class ConfigurationRules {
         String password = broker.password().value();
         boolean hasPassword = access.passwordFile() != null
                 || !password.isEmpty() && VariableReference.nameIn(password).isEmpty();
-        if (!ssl.enable() && hasPassword) {
+        boolean crossesNetwork =
+                access.proxy() != null || !broker.servers().stream().allMatch(ServerAddress::isThisMachine);
+        if (!ssl.enable() && hasPassword && crossesNetwork) {
             findings.warn(path
                     + ".password is sent in plain text, because ssl.enable is false: anyone on the network path can"
                     + " read it");
@@ -457,7 +460,7 @@ public final class ConfigurationRules {
             if (former != null && queues.declared().containsKey(former)) {
                 findings.refuse(path + ".renamed_from", former, "must not name a declared queue");
             }
-            queues.warnings(queue).forEach(warning -> findings.warn(path + "." + warning));
+            LikelyMistakes.ofQueue(queue, queues).forEach(warning -> findings.warn(path + "." + warning));
         });
     }
 

@@ -2,11 +2,18 @@ package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.Setting;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.message.FilterLevels;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.TopicFilter;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -27,26 +34,124 @@ final class IneffectiveSettings {
     private static final List<Rule<Configuration>> TOP_LEVEL = List.of(
             new Rule<>("notify\\..*", all -> !all.notifying().at().isEmpty(), "notify.at"),
             new Rule<>("notify\\.state_payload", all -> all.notifying().stateTopic() != null, "notify.state_topic"),
-            new Rule<>("canary\\..*", all -> !all.canary().topics().isEmpty(), "canary.topics"));
+            new Rule<>("canary\\..*", all -> !all.canary().topics().isEmpty(), "canary.topics"),
+            new Rule<>(
+                    "canary\\.topics",
+                    IneffectiveSettings::forwardsCanary,
+                    "an enabled bridge that forwards each topic"),
+            new Rule<>("queues\\.find_queue_retry_interval", all -> false, "EMQX, for whose files it is accepted"),
+            new Rule<>(
+                    "queues\\.listener\\.(?!enabled).*",
+                    all -> all.queues().listener().enabled() != MessageQueuesSettings.Switch.OFF,
+                    "an enabled listener"),
+            new Rule<>(
+                    "engine\\.(?!kafka\\.bootstrap_servers).*",
+                    all -> all.engine().isShared(),
+                    "engine.type = kafka"),
+            new Rule<>("cluster\\.peers", all -> all.cluster().enabled(), "cluster.enabled"));
+
+    private static final List<Rule<MessageQueueSettings>> OF_QUEUE = List.of(
+            new Rule<>(
+                    "dead_letter_queue",
+                    queue -> queue.maxDeliveries() > 0 || queue.deadLetterLimits(),
+                    "max_deliveries or dead_letter_limits"),
+            new Rule<>(
+                    "dead_letter_limits",
+                    queue -> queue.deadLetterBytes() > 0 || queue.deadLetterQueue() != null,
+                    "dead_letter_bytes or dead_letter_queue"));
 
     private static final List<Rule<BridgeSettings>> OF_BRIDGE = List.of(
-            new Rule<>("batch\\..*", bridge -> bridge.batch().isEnabled(), "batch.topic"),
-            new Rule<>("proto_fallback", bridge -> bridge.protoVer() == ProtocolVersion.V5, "proto_ver = v5"));
+            new Rule<>("batch\\.(?!listen_only).*", bridge -> bridge.batch().isEnabled(), "batch.topic"),
+            new Rule<>("proto_fallback", bridge -> bridge.protoVer() == ProtocolVersion.V5, "proto_ver = v5"),
+            new Rule<>(
+                    "proto_fallback",
+                    bridge -> bridge.site() == null && bridge.maxHops() == 0,
+                    "removing site and max_hops, which need MQTT 5"),
+            new Rule<>(
+                    "strip_prefix", bridge -> bridge.remoteTopic().value().contains("${"), "${topic} in remote_topic"),
+            new Rule<>("connect_on_demand", bridge -> bridge.poolSize() > 1, "a pool_size above 1"),
+            new Rule<>(
+                    "clientid_prefix|keepalive_s",
+                    bridge -> bridge.remote().link().clientid() == null,
+                    "connections of its own, which the remote's clientid rules out"));
 
     private static final List<Rule<BrokerSettings>> OF_BROKER = List.of(
             new Rule<>("path", broker -> broker.access().isWebSocket(), "transport = ws"),
-            new Rule<>("primary_retry_s", broker -> broker.servers().size() > 1, "fallback_servers"));
+            new Rule<>("primary_retry_s", broker -> broker.servers().size() > 1, "fallback_servers"),
+            new Rule<>(
+                    "clientid_prefix|topic_aliases", broker -> broker.link().clientid() == null, "removing clientid"),
+            new Rule<>("receive_maximum", broker -> broker.protoVer() == ProtocolVersion.V5, "MQTT 5"));
 
-    private IneffectiveSettings() {}
+    private final Set<String> implied;
+    private final Findings findings;
+
+    private IneffectiveSettings(Set<String> implied, Findings findings) {
+        this.implied = implied;
+        this.findings = findings;
+    }
 
     static void warn(Configuration configuration, Findings findings) {
-        apply(TOP_LEVEL, Settings.OF_FILE, configuration, "", findings);
+        IneffectiveSettings check = new IneffectiveSettings(configuration.implied(), findings);
+        check.apply(TOP_LEVEL, Settings.ALL, configuration, "");
         for (BridgeSettings bridge : configuration.bridges().values()) {
-            apply(OF_BRIDGE, BRIDGE, bridge, "bridges." + bridge.name() + ".", findings);
+            String path = "bridges." + bridge.name() + ".";
+            check.apply(OF_BRIDGE, BRIDGE, bridge, path);
+            check.apply(amongOthers(configuration), BRIDGE, bridge, path);
+            check.checkExclusions(configuration, bridge, path);
         }
         for (BrokerSettings broker : configuration.brokers()) {
-            apply(OF_BROKER, BROKER, broker, broker.key() + ".", findings);
-            apply(ofRole(configuration, broker), BROKER, broker, broker.key() + ".", findings);
+            check.apply(OF_BROKER, BROKER, broker, broker.key() + ".");
+            check.apply(ofRole(configuration, broker), BROKER, broker, broker.key() + ".");
+        }
+    }
+
+    static void warn(MessageQueueSettings queue, Findings findings) {
+        new IneffectiveSettings(Set.of(), findings).apply(OF_QUEUE, Settings.QUEUE, queue, "");
+    }
+
+    private static boolean forwardsCanary(Configuration all) {
+        return all.canary().topics().stream()
+                .allMatch(topic -> all.bridges().values().stream()
+                        .anyMatch(bridge -> bridge.enable()
+                                && (bridge.unbatch()
+                                        || bridge.filterTopic().all().stream()
+                                                .anyMatch(filter -> filter.delivers(topic)))
+                                && !bridge.excluded().matches(topic)));
+    }
+
+    private static List<Rule<BridgeSettings>> amongOthers(Configuration all) {
+        return List.of(
+                new Rule<>(
+                        "priority",
+                        bridge -> bridges(all, BridgeSettings::remote, bridge.remote())
+                                        .size()
+                                > 1,
+                        "another bridge to the same remote"),
+                new Rule<>("queue\\.seg_bytes", any -> !all.engine().isShared(), "engine.type = disk"));
+    }
+
+    private void checkExclusions(Configuration configuration, BridgeSettings bridge, String path) {
+        // An unpacked message has more levels than its batch.
+        List<String> received = bridge.filterTopic().all().stream()
+                .map(filter -> filter.delivered().value())
+                .map(filter -> bridge.unbatch() && !filter.endsWith("#") ? filter + "/#" : filter)
+                .toList();
+        String key = path + "exclude_topic";
+if (findings.warnsOf(key)) { return; }
+        for (TopicFilter excluded : bridge.excluded().all()) {
+            FilterLevels levels = new FilterLevels(excluded.value());
+            String shown = Printable.of(configuration.shown(key, excluded.value()));
+            if (received.stream().map(FilterLevels::new).noneMatch(levels::overlaps)) {
+                String first = configuration.shown(path + "filter_topic", received.get(0));
+                findings.warn(key + " has no effect: no topic of filter_topic matches " + shown
+                        + "; write the whole topic at the source"
+                        + (first.endsWith("/#")
+                                ? ", as in " + Printable.of(first).replace("#", shown)
+                                : ""));
+            } else if (received.stream().map(FilterLevels::new).anyMatch(levels::covers)) {
+                findings.warn(path + "filter_topic has a filter without effect, because exclude_topic " + shown
+                        + " covers all of it");
+            }
         }
     }
 
@@ -67,13 +172,19 @@ final class IneffectiveSettings {
         String asSource = "a bridge that has this remote as its source";
         return List.of(
                 new Rule<>(
-                        "subscribe_qos|retain_handling|receive_maximum|max_packet_size", any -> subscribes, asSource),
+                        "subscribe_qos|retain_handling|receive_maximum|max_packet_size|watch_drops",
+                        any -> subscribes,
+                        asSource),
+                new Rule<>(
+                        "retain_handling",
+                        any -> receiving.isEmpty() || !receiving.stream().allMatch(BridgeSettings::restoreRetained),
+                        "a bridge that leaves restore_retained off"),
                 new Rule<>(
                         "session_expiry_s",
                         any -> subscribes || resumes,
                         asSource + ", or remote_session = persistent"),
                 new Rule<>(
-                        "fallback_servers|max_bytes_per_second",
+                        "fallback_servers|max_bytes_per_second|connections|topic_aliases",
                         any -> publishes,
                         "a bridge that publishes to this remote"));
     }
@@ -85,12 +196,14 @@ final class IneffectiveSettings {
                 .toList();
     }
 
-    private static <R> void apply(List<Rule<R>> rules, Settings<R> settings, R record, String path, Findings findings) {
+    private <R> void apply(List<Rule<R>> rules, Settings<R> settings, R record, String path) {
         for (Rule<R> rule : rules) {
             if (!rule.isMet.test(record)) {
                 settings.byKey().values().stream()
-                        .filter(setting ->
-                                rule.keys.matcher(setting.key()).matches() && setting.differsFromDefault(record))
+                        .filter(setting -> rule.keys.matcher(setting.key()).matches()
+                                && setting.form() == Setting.Form.VALUE
+                                && !implied.contains(path + setting.key())
+                                && setting.differsFromDefault(record))
                         .forEach(setting ->
                                 findings.warn(path + setting.key() + " has no effect without " + rule.requirement));
             }

@@ -1,10 +1,12 @@
 package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.binding.Findings;
-import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.ProtocolVersion;
@@ -31,7 +33,7 @@ public final class LikelyMistakes {
     private LikelyMistakes() {}
 
     public static void warn(Configuration configuration, Findings findings) {
-        IneffectiveSettings.warn(configuration, findings);
+        
         for (BrokerSettings broker : configuration.brokers()) {
             SslSettings ssl = broker.ssl();
             if (!ssl.enable() && !ssl.equals(SslSettings.OFF)) {
@@ -60,13 +62,16 @@ public final class LikelyMistakes {
                 warnOfSettingsOnRemote(configuration, bridge, findings);
             }
         }
-        configuration
-                .queues()
-                .declared()
-                .forEach((name, queue) -> warnOfFilters(
-                        SettingsTree.item("queues.declare", name) + ".topic_filter",
-                        List.of(queue.topicFilter()),
-                        findings));
+IneffectiveSettings.warn(configuration, findings);
+    }
+
+    /** The warnings about a queue, wherever it is defined. Each starts with a key of the queue. */
+    public static List<String> ofQueue(MessageQueueSettings queue, MessageQueuesSettings configured) {
+        Findings findings = new Findings();
+        configured.warnings(queue).forEach(findings::warn);
+        warnOfFilters("topic_filter", List.of(queue.topicFilter()), findings);
+        IneffectiveSettings.warn(queue, findings);
+        return findings.notices().stream().map(Notice::text).toList();
     }
 
     private static void warnOfFilters(String key, List<TopicFilter> filters, Findings findings) {

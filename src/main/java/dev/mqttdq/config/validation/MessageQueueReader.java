@@ -1,5 +1,6 @@
 package dev.mqttdq.config.validation;
 
+import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
@@ -8,10 +9,13 @@ import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
+import dev.mqttdq.config.value.SitePlaceholders;
+import dev.mqttdq.config.value.VariableReference;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Binds a message queue, or the options of all queues, from a plain tree with the configuration's keys, such as a REST body or a stored
@@ -79,6 +83,43 @@ public final class MessageQueueReader {
         values.keySet().retainAll(staying);
         values.putAll(queue(tree, findings));
         return read(present.name(), values, new SettingsReader(findings, configured), findings);
+    }
+
+    /**
+     * The warnings that a file would get for the way in which these values are written.
+     *
+     * @param before null for a new queue; values that only repeat its settings get no warning
+     */
+    public static List<String> warnings(
+            Map<String, ?> tree, @Nullable MessageQueueSettings before, MessageQueueSettings after) {
+        Findings findings = new Findings();
+        Map<String, Object> values = queue(tree, findings);
+        if (before != null) {
+            values.entrySet()
+                    .removeAll(queue(EffectiveConfiguration.queue(before, Map.of()), findings)
+                            .entrySet());
+        }
+        values.put("is_lastvalue", after.lastValue());
+        return warnings(Settings.QUEUE, values, findings);
+    }
+
+    /** The same for the options of all queues. */
+    public static List<String> warnings(Map<String, ?> options) {
+        Findings findings = new Findings();
+        return warnings(OPTIONS, uniform(OPTIONS, options, List.of("source"), findings), findings);
+    }
+
+    private static List<String> warnings(Settings<?> settings, Map<String, Object> values, Findings findings) {
+        new SettingsReader(findings).read(settings, values, "", Map.of(NAME, ""));
+        values.forEach((key, value) -> {
+            if (SitePlaceholders.occurIn(value.toString())
+                    || VariableReference.nameIn(value.toString()).isPresent()) {
+                findings.warn(
+                        key
+                                + " has a placeholder that only the configuration file replaces; write the value, or declare the queue there");
+            }
+        });
+        return findings.notices().stream().map(Notice::text).toList();
     }
 
     /** Patches the options: omitted ones keep their values. */

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.value;
 
+import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,7 +29,7 @@ public final class TimeSyntax {
     /** Spring's composite style. Its parser is not used, because the CLI's client commands start without Spring. */
     private static final Pattern COMPOSITE = Pattern.compile("([+-]?)\\(?\\s?"
             + Stream.of("d", "h", "m", "s", "ms", "us", "ns")
-                    .map(unit -> "(?:(\\d+)" + unit + ")?")
+                    .map(unit -> "(?:(\\d+|\\d{0,19}\\.\\d{1,9})" + unit + ")?")
                     .collect(Collectors.joining("\\s?"))
             + "\\)?");
 
@@ -40,11 +41,11 @@ public final class TimeSyntax {
             ChronoUnit.MILLIS,
             ChronoUnit.MICROS,
             ChronoUnit.NANOS);
-    private static final Pattern MINUTES_OR_MONTHS = Pattern.compile("\\s*\\d+ *M\\s*");
+    private static final Pattern MINUTES_OR_MONTHS = Pattern.compile("\\s*[\\d.]+ *M\\s*");
 
     private TimeSyntax() {}
 
-    /** Parses {@code 1h30m} or {@code 7 days}, in any case. Empty for a number without a unit. */
+    /** Parses {@code 1h30m}, {@code 0.5s} or {@code 7 days}, in any case. Empty for a number without a unit. */
     public static Optional<Duration> duration(String text) {
         String compact = UNIT.matcher(text.strip().toLowerCase(Locale.ROOT))
                 .replaceAll(unit -> unit.group(1) != null ? "ms" : unit.group(2).substring(0, 1));
@@ -56,7 +57,15 @@ public final class TimeSyntax {
             Duration sum = Duration.ZERO;
             for (int i = 0; i < UNITS.size(); i++) {
                 String amount = parts.group(i + 2);
-                sum = amount == null ? sum : sum.plus(Long.parseLong(amount), UNITS.get(i));
+                if (amount != null && !amount.contains(".")) { sum = sum.plus(Long.parseLong(amount), UNITS.get(i)); } else if (amount != null) {
+                    BigDecimal seconds = new BigDecimal(amount)
+                            .multiply(BigDecimal.valueOf(
+                                    UNITS.get(i).getDuration().toNanos(), 9));
+                    sum = sum.plusSeconds(seconds.toBigInteger().longValueExact())
+                            .plusNanos(seconds.remainder(BigDecimal.ONE)
+                                    .movePointRight(9)
+                                    .longValue());
+                }
             }
             return Optional.of(parts.group(1).equals("-") ? sum.negated() : sum);
         } catch (NumberFormatException | ArithmeticException e) {
