@@ -137,6 +137,16 @@ class ServiceCommandsTest {
     }
 
     @Test
+    void aQueueGetsTheWarningsOfAFile() {
+        run("queues create week week/* data_retention_period=7", ExitCode.OK);
+        run("queues update week ack_timeout=30", ExitCode.OK);
+
+        assertThat(err.toString(StandardCharsets.UTF_8))
+                .containsOnlyOnce("data_retention_period has no unit and is read as 7 milliseconds")
+                .contains("topic_filter has a '*'", "ack_timeout has no unit");
+    }
+
+    @Test
     void managesQueues() {
         run("queues create jobs jobs/# is_lastvalue=false max_deliveries=5", ExitCode.OK);
         run("queues update jobs limits.max_message_count=1000", ExitCode.OK);

@@ -63,7 +63,8 @@ class CommandLineTest {
     @Test
     void warnsOfInsecureConnections() throws Exception {
         assertThat(run("check", file("""
-                        local { username = u, password = p }
+                        local { server = l, username = u, password = p }
+                        remotes.here { server = "127.0.0.1", username = u, password = p }
                         remotes.a { server = h, username = u, password = p }
                         remotes.b { server = h, ssl.enable = true }
                         remotes.c { server = h, ssl { enable = true, verify = verify_peer }, username = u, password = p }

@@ -372,7 +372,9 @@ class MessageQueuesConfigurationTest {
         assertThat(ConfigurationSources.hocon(queue + "queues.declare.a.is_lastvalue = false")
                         .load()
                         .notices())
-                .isEmpty();
+                .singleElement()
+                .asString()
+                .contains("key_expression has no effect");
     }
 
     @Test

@@ -139,31 +139,6 @@ class SiteValuesTest {
     }
 
     @Test
-    void namesACloneUntilTheRenameIsConfirmed() throws IOException {
-        String prefix = load("plant-7", FILE).bridges().get("b").site();
-
-        Configuration clone = load("plant-8", FILE);
-
-        assertThat(clone.bridges().get("b").site()).isEqualTo(prefix);
-        assertThat(warnings(clone))
-                .singleElement()
-                .asString()
-                .startsWith("site-id " + prefix + " was created by node 'plant-7', but this is node 'plant-8'");
-        assertThat(load("plant-7", FILE).notices()).isEmpty();
-        Files.delete(directory.resolve("site-id.node"));
-        assertThat(load("plant-8", FILE).notices()).isEmpty();
-        assertThat(directory.resolve("site-id.node")).hasContent("#version=1\nplant-8\n");
-    }
-
-    @Test
-    void aNewSiteIdIsNoClone() throws IOException {
-        load("plant-7", FILE);
-        Files.delete(directory.resolve("site-id"));
-
-        assertThat(load("plant-8", FILE).notices()).isEmpty();
-    }
-
-    @Test
     void aTakeoverNamesACloneWithTheSameNodeName() {
         String prefix = load("gateway", "defaults = v2, remotes.r.server = h")
                 .remotes()

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Follows the manual's page with a real site and headquarters. */
-@RequiresPrograms({"bash", "mosquitto", "mosquitto_pub"})
+@RequiresPrograms({"bash", "mosquitto"})
 class FleetIT {
 
     @TempDir
@@ -97,6 +97,12 @@ class FleetIT {
 
             shell.run(page.blocks("sh").get(1));
             awaitFleet(headquarters, fleet -> fleet.path("sites").isEmpty());
+            retain(Map.of("mqtt-dq/plant-7/z", "last"));
+            try (Subscriber late =
+                    Subscriber.to(broker, "mqtt-dq/plant-7", "mqtt-dq/plant-7/report", "mqtt-dq/plant-7/z")) {
+                late.awaitSize(1);
+                assertThat(late.log().arrivals()).extracting(Arrival::text).containsExactly("last");
+            }
         }
     }
 

@@ -3,21 +3,20 @@ package dev.mqttdq.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.cli.CommandLine;
+import dev.mqttdq.testkit.CertificateAuthority;
+import dev.mqttdq.testkit.Commands;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -84,6 +84,12 @@ class ManySitesIT {
             services.get(site).status().await("readings", stats -> stats.publish() == 1);
             assertThat(cloud.log()).contains(" as " + site + "-cloud.commands ");
         }
+        for (String command : guide.blocks("sh").get(1).lines().toList()) {
+            assertThat(Commands.run(
+                            services.get("plant-7"),
+                            command.substring("mqtt-dq ".length()).split(" ")))
+                    .startsWith("Verified");
+        }
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(
                                 headquarters.json("/fleet").path("sites").valueStream())
@@ -100,13 +106,51 @@ class ManySitesIT {
                 .skip(1)
                 .map(word -> word.equals("site.conf") ? file.toString() : word)
                 .toArray(String[]::new);
-        ByteArrayOutputStream output = new ByteArrayOutputStream();
-        PrintStream both = new PrintStream(output, true, StandardCharsets.UTF_8);
 
-        new CommandLine(InputStream.nullInputStream(), both, both, variable -> "secret").run(arguments);
-
-        assertThat(output.toString(StandardCharsets.UTF_8).strip())
+        assertThat(Commands.run(Map.of("EMQXDQ_CLOUD_PASSWORD", "secret"), arguments)
+                        .strip())
                 .isEqualTo(guide.blocks("text").get(0).strip());
+    }
+
+    @Test
+    void theFilesOfBothGuidesPassAStrictCheck() throws IOException {
+        List<String> files = new ArrayList<>(guide.blocks("hocon"));
+        files.add(production());
+        for (String text : files) {
+            Path file = Files.writeString(directory.resolve("checked.conf"), text);
+            assertThat(Commands.run(
+                            Map.of("EMQXDQ_CLOUD_PASSWORD", "a", "EMQXDQ_LOCAL_PASSWORD", "b"),
+                            "check",
+                            "--strict",
+                            file.toString()))
+                    .contains("is valid");
+        }
+    }
+
+    private String production() {
+        return ManualPage.read(Path.of("docs/production.md"))
+                .blocks("hocon")
+                .get(0)
+                .replace(
+                        "/etc/mqtt-dq/ca.crt",
+                        CertificateAuthority.create(directory, "ca")
+                                .certificate()
+                                .toString());
+    }
+
+    @Test
+    @Tag("slow")
+    void aStatusMessageThatTheAclDeniesIsReported() {
+        ServiceProcess site = own(ServiceProcess.builder("denied-status", directory.resolve("site"))
+                .inside()
+                .property("mqtt-dq.node-name", "misnamed")
+                .config("notify.at = [cloud], remotes.cloud { server = \"%s\", username = plant-7, password = %s }"
+                        .formatted(commonBroker().address(), password("plant-7")))
+                .start());
+
+        await().untilAsserted(() -> assertThat(
+                        site.json("/status").path("config_warnings").toString())
+                .contains("remote 'cloud' rejected the status message for mqtt-dq/misnamed"));
     }
 
     private Mosquitto commonBroker() {

@@ -11,6 +11,8 @@ import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.WholeFile;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -218,12 +220,17 @@ class SslBundleIT {
         Path security =
                 Files.writeString(directory.resolve("pkcs11.security"), "security.provider.12=SunPKCS11 " + provider);
 
-        try (ServiceProcess service = service("pkcs11", authority.issue("127.0.0.1"), "")
+        ServiceProcess.Builder site = service("pkcs11", authority.issue("127.0.0.1"), "")
                 .env("SOFTHSM2_CONF", directory.resolve("softhsm2.conf").toString())
                 .jvmOption("-Djava.security.properties=" + security)
                 .property("spring.ssl.bundle.jks.site.keystore.type", "PKCS11")
-                .property("spring.ssl.bundle.jks.site.keystore.provider", "SunPKCS11-token")
-                .property("spring.ssl.bundle.jks.site.keystore.password", PASSWORD)
+                .property("spring.ssl.bundle.jks.site.keystore.provider", "SunPKCS11-token");
+        try (ServiceProcess service = site.property("spring.ssl.bundle.jks.site.keystore.password", "wrong")
+                .start()
+                .awaitReady()) {
+            awaitWarning(service, "CKR_PIN_INCORRECT");
+        }
+        try (ServiceProcess service = site.property("spring.ssl.bundle.jks.site.keystore.password", PASSWORD)
                 .start()
                 .awaitReady()) {
             assertForwardsAs("gateway", service);
@@ -238,5 +245,99 @@ class SslBundleIT {
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as(output).isZero();
+    }
+
+    private static void awaitWarning(ServiceProcess service, String text) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(
+                                service.json("/status").path("config_warnings").toString())
+                        .contains(text));
+    }
+
+    @Test
+    @Tag("slow")
+    void anUnusableKeyStoreStopsOnlyItsConnection() throws Exception {
+        Path file = directory.resolve("keys/site.p12");
+        try (ServiceProcess service = service("unusable-store", authority.issue("127.0.0.1"), "")
+                .property("spring.ssl.bundle.jks.site.keystore.location", file.toString())
+                .property("spring.ssl.bundle.jks.site.keystore.password", PASSWORD)
+                .property("spring.ssl.bundle.jks.site.reload-on-update", "true")
+                .property("spring.ssl.bundle.watch.file.quiet-period", "2s")
+                .start()
+                .awaitReady()) {
+            Publisher.publishAll(broker, 3, 1, "in/early");
+            service.status().await("up", stats -> stats.queued() == 3);
+            awaitWarning(service, "spring.ssl.bundle.site: cannot load it");
+            assertThat(service.management("/actuator/health").statusCode()).isEqualTo(200);
+
+            pkcs12(authority.issue("first"));
+            service.status().await("up", stats -> stats.publish() == 3);
+            Files.writeString(file, "damaged");
+            awaitWarning(service, "the previous version stays in use");
+            assertForwardsAs("first", service);
+            assertThat(broker.log()).containsOnlyOnce("u'first'");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aBadRenewalKeepsTheWorkingConnection() throws Exception {
+        KeyPairFiles own = authority.issue("first");
+        String files = "remotes.cloud.ssl { bundle = null, certfile = \"%s\", keyfile = \"%s\" }"
+                .formatted(own.certificate(), own.key());
+        try (ServiceProcess service = service("bad-renewal", authority.issue("127.0.0.1"), files)
+                .start()
+                .awaitReady()) {
+            assertForwardsAs("first", service);
+
+            replace(own, new KeyPairFiles(authority.issue("unmatched").certificate(), own.key()));
+            awaitWarning(service, "the key does not match");
+            replace(own, authority.issueExpired("expired"));
+            awaitWarning(service, "expired on");
+            replace(own, CertificateAuthority.create(directory, "other").issue("foreign"));
+            awaitWarning(service, "a handshake with the renewed certificates failed");
+            assertForwardsAs("first", service);
+            assertThat(broker.log()).containsOnlyOnce("u'first'");
+
+            replace(own, authority.issue("second"));
+            assertForwardsAs("second", service);
+        }
+    }
+
+    private static void replace(KeyPairFiles files, KeyPairFiles next) throws IOException {
+        WholeFile.write(files.key(), Files.readString(next.key()));
+        WholeFile.write(files.certificate(), Files.readString(next.certificate()));
+    }
+
+    @Test
+    @Tag("slow")
+    void verifiesAHostWithAnUnderscoreAgainstTheUsableFilesOfADirectory() throws Exception {
+        broker = Mosquitto.builder().tls(authority.issue("cloud_broker")).build();
+        broker.start();
+        String pem = Files.readString(authority.certificate());
+        Path trusted = Files.createDirectory(directory.resolve("trusted"));
+        Files.writeString(trusted.resolve("ca.crt"), pem);
+        Files.writeString(trusted.resolve("half.crt"), pem.substring(0, 200));
+        Path disabled = Files.createDirectory(directory.resolve("disabled"));
+        Files.writeString(disabled.resolve("ca.crt.disabled"), pem);
+        String bridge = """
+                remotes.%%s { server = "%%s:%d", ssl { enable = true, cacertdir = "%%s" } }
+                bridges.%%1$s { remote = %%1$s, filter_topic = in, remote_topic = out }
+                """.formatted(broker.tlsPort());
+        Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost cloud_broker other_broker\n");
+        try (ServiceProcess service = ServiceProcess.builder("underscore", directory.resolve("data"))
+                .jvmOption("-Djdk.net.hosts.file=" + hosts)
+                .property("mqtt-dq.local.server", broker.address())
+                .config("defaults = v2\n" + bridge.formatted("up", "cloud_broker", trusted)
+                        + bridge.formatted("other", "other_broker", trusted)
+                        + bridge.formatted("off", "cloud_broker", disabled))
+                .start()
+                .awaitReady()) {
+            service.status().awaitOk("up");
+            awaitWarning(service, "skipped half.crt");
+            awaitWarning(service, "skipped ca.crt.disabled");
+            await().untilAsserted(() -> assertThat(service.get("/stats").body())
+                    .contains("does not name other_broker", "no readable PEM certificate"));
+        }
     }
 }

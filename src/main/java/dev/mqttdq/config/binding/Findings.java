@@ -58,9 +58,11 @@ public final class Findings {
     }
 
     /** Whether this key already has a warning, which a second one would only restate. */
-public boolean warnsOf(String key) { return notices.stream().anyMatch(notice -> notice.text().startsWith(key + " ")); }
+    public boolean warnsOf(String key) {
+        return notices.stream().anyMatch(notice -> notice.text().startsWith(key + " "));
+    }
 
-public void throwIfAny() {
+    public void throwIfAny() {
         if (!problems.isEmpty()) {
             throw new InvalidConfigurationException(problems.stream().distinct().toList());
         }

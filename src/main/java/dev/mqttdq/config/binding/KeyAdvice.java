@@ -60,7 +60,9 @@ final class KeyAdvice {
                 .findFirst()
                 .map(key -> "unknown key here; it belongs at " + property(key))
                 .or(this::foreign)
-                .or(this::typo).or(() -> places(own().toList(), one -> isUsual(one) && hasSameName(one))).or(() -> likeliest(this::accepts))
+                .or(this::typo)
+                .or(() -> places(own().toList(), one -> isUsual(one) && hasSameName(one)))
+                .or(() -> likeliest(this::accepts))
                 .or(() -> likeliest(any -> true))
                 .orElseGet(this::similar);
     }
@@ -88,21 +90,23 @@ final class KeyAdvice {
                 .filter(fits)
                 .sorted(Comparator.comparing(KeyAdvice::rank))
                 .toList();
-        return places(own, one -> isUsual(one) && isShortened(one))
+        return places(own, one -> isUsual(one) && !one.setting.hasItems() && isShortened(one))
                 .or(() -> places(all, one -> isUsual(one) && hasSameName(one)))
                 .or(() -> places(own, this::hasSameName))
                 .or(() -> places(all, this::hasSameName));
     }
 
     private Stream<Candidate> own() {
-String section = isWhole() ? Settings.section(group) + "." : "";
-return candidates(settings, "").filter(one -> one.key.startsWith(section));
-}
+        String section = isWhole() ? Settings.section(group) + "." : "";
+        return candidates(settings, "").filter(one -> one.key.startsWith(section));
+    }
 
-/** The overrides of a profile repeat the names of more common settings. */
-private boolean isUsual(Candidate one) { return !one.key.contains("profile_limits.") || group.contains("profile_limits."); }
+    /** The overrides of a profile repeat the names of more common settings. */
+    private boolean isUsual(Candidate one) {
+        return !one.key.contains("profile_limits.") || group.contains("profile_limits.");
+    }
 
-private boolean isWhole() {
+    private boolean isWhole() {
         return settings.typeAt("") == Configuration.class;
     }
 
@@ -123,13 +127,16 @@ private boolean isWhole() {
         return List.of(one.key.split("[._]")).containsAll(written);
     }
 
-    private Optional<String> typo() { List<String> keys = settings.byKey().keySet().stream()
+    private Optional<String> typo() {
+        List<String> keys = settings.byKey().keySet().stream()
                 .filter(key -> key.startsWith(group))
                 .map(key -> key.substring(group.length()))
                 .toList();
         return NearestName.of(sought, keys)
                 .filter(key -> NearestName.isTypo(sought, key))
-                .map(key -> Findings.unknown(sought, List.of(key)));
+                .map(key -> Findings.unknown(sought, List.of(key))
+                        + requirement(new Candidate(
+                                key, Objects.requireNonNull(settings.byKey().get(group + key)))));
     }
 
     private String similar() {
@@ -145,8 +152,8 @@ private boolean isWhole() {
 
     private boolean accepts(Candidate one) {
         SettingType type = one.setting.type();
-        return value == null
-                || type == null
+        return type == null
+                || value == null
                 || type.accepts(value)
                 || (type.takesVariables() && value.toString().contains("${"));
     }
@@ -168,9 +175,13 @@ private boolean isWhole() {
                 && !Settings.OF_FILE.byKey().containsKey(one.key);
         return (onlyProperty ? property(one.key) : "'" + one.key + "'")
                 + (one.key.contains("profile_limits.") ? " (requires a profile)" : "")
-                + (accepts(one)
-                        ? ""
-                        : " (" + Objects.requireNonNull(one.setting.type()).allowed() + ")");
+                + requirement(one);
+    }
+
+    private String requirement(Candidate one) {
+        return accepts(one)
+                ? ""
+                : " (" + Objects.requireNonNull(one.setting.type()).allowed() + ")";
     }
 
     private static String property(String key) {

@@ -122,14 +122,14 @@ public final class Settings<R> {
         return new KeyAdvice(this, name, value).text();
     }
 
-    /** The record of the group with this key, which is empty or ends with a dot. */
+    /** The record of the group with this key, which is empty or ends with a dot; {@code Void} if it has none. */
     Class<?> typeAt(String group) {
         for (Setting setting : byComponent.values()) {
             if (setting.below() != null && group.startsWith(setting.key() + ".")) {
                 return setting.below().typeAt(group.substring(setting.key().length() + 1));
             }
         }
-        return type;
+        return group.isEmpty() ? type : Void.class;
     }
 
     /** The first part of a key. */

@@ -58,8 +58,10 @@ final class StrayPlaceholders {
         boolean isFreeText =
                 kind == SettingType.Kind.SECRET || setting.component().getType() == KeyExpression.class;
         // LikelyMistakes explains a misspelled ${topic}, which sends all messages to one topic.
-String rest = setting.component().getType() == TopicTemplate.class && !text.contains(TopicTemplate.PLACEHOLDER) ? text.replaceAll("(?i)[$<{%(]+topic", "") : text;
-return first(PLACEHOLDER, setting, text)
+        String rest = setting.component().getType() == TopicTemplate.class && !text.contains(TopicTemplate.PLACEHOLDER)
+                ? text.replaceAll("(?i)[$<{%(]+topic", "")
+                : text;
+        return first(PLACEHOLDER, setting, text)
                 .or(() -> first(BARE_VARIABLE, setting, text))
                 .or(() -> isFreeText ? Optional.empty() : first(LOOSE, setting, rest));
     }

@@ -137,7 +137,9 @@ final class IneffectiveSettings {
                 .map(filter -> bridge.unbatch() && !filter.endsWith("#") ? filter + "/#" : filter)
                 .toList();
         String key = path + "exclude_topic";
-if (findings.warnsOf(key)) { return; }
+        if (findings.warnsOf(key)) {
+            return;
+        }
         for (TopicFilter excluded : bridge.excluded().all()) {
             FilterLevels levels = new FilterLevels(excluded.value());
             String shown = Printable.of(configuration.shown(key, excluded.value()));

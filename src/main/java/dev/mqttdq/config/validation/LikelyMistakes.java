@@ -33,7 +33,7 @@ public final class LikelyMistakes {
     private LikelyMistakes() {}
 
     public static void warn(Configuration configuration, Findings findings) {
-        
+
         for (BrokerSettings broker : configuration.brokers()) {
             SslSettings ssl = broker.ssl();
             if (!ssl.enable() && !ssl.equals(SslSettings.OFF)) {
@@ -62,7 +62,7 @@ public final class LikelyMistakes {
                 warnOfSettingsOnRemote(configuration, bridge, findings);
             }
         }
-IneffectiveSettings.warn(configuration, findings);
+        IneffectiveSettings.warn(configuration, findings);
     }
 
     /** The warnings about a queue, wherever it is defined. Each starts with a key of the queue. */

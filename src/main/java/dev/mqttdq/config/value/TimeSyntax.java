@@ -57,7 +57,9 @@ public final class TimeSyntax {
             Duration sum = Duration.ZERO;
             for (int i = 0; i < UNITS.size(); i++) {
                 String amount = parts.group(i + 2);
-                if (amount != null && !amount.contains(".")) { sum = sum.plus(Long.parseLong(amount), UNITS.get(i)); } else if (amount != null) {
+                if (amount != null && !amount.contains(".")) {
+                    sum = sum.plus(Long.parseLong(amount), UNITS.get(i));
+                } else if (amount != null) {
                     BigDecimal seconds = new BigDecimal(amount)
                             .multiply(BigDecimal.valueOf(
                                     UNITS.get(i).getDuration().toNanos(), 9));

@@ -1,16 +1,19 @@
 package dev.mqttdq.ingress.session;
 
+import dev.mqttdq.config.NameChange;
 import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor.Kind;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
-import dev.mqttdq.ingress.session.stored.SessionEntries;
+import dev.mqttdq.ingress.session.stored.SessionOwners;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.MessageListener;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +28,7 @@ public final class SessionHandover {
 
     private static final Logger log = LoggerFactory.getLogger(SessionHandover.class);
     private static final Duration POLL = Duration.ofMillis(20);
+    private static final Duration ANSWER_POLL = Duration.ofSeconds(1);
 
     /** The old ID may be unauthorized by now, or in use by another site. It must not block the new session. */
     private static final int MAX_DISCONNECTS = 3;
@@ -35,29 +39,40 @@ public final class SessionHandover {
         DONE
     }
 
-    private final LocalSubscription target;
-    private final Deque<String> oldClientIds;
+    private final LocalSubscription subscription;
+    private final Deque<LocalSubscription> oldSessions = new ArrayDeque<>();
     private final EventLoop loop;
     private final SessionContext context;
     private final Intake intake;
     private final CompletableFuture<Void> subscribed = new CompletableFuture<>();
     private volatile SourceSession session;
-    private volatile Phase phase;
+    private volatile Phase phase = Phase.DONE;
     private volatile boolean leaving;
     private boolean stopped;
+    private HandoverPlan plan;
+    private @Nullable NameChange plannedFor;
 
     public SessionHandover(LocalSubscription subscription, SessionContext context, Intake intake) {
         this.context = context;
         this.intake = intake;
         loop = context.runtime().loop();
-        target = subscription.withClientId(subscription.targetClientId());
-        oldClientIds = new ArrayDeque<>(
-                context.store().clientIds(target.bridge(), target.source().server()));
-        oldClientIds.remove(target.clientId());
-        phase = oldClientIds.isEmpty() ? Phase.DONE : Phase.SUBSCRIBING_NEW;
+        this.subscription = subscription;
+        plannedFor = context.store().owners().change();
+        plan = HandoverPlan.prepare(subscription, context.store());
+        session = firstSession();
+    }
+
+    private SourceSession firstSession() {
+        oldSessions.addAll(plan.drained());
+        phase = oldSessions.isEmpty() ? Phase.DONE : Phase.SUBSCRIBING_NEW;
         // Until the old sessions are drained, the new one acknowledges nothing, so that the broker keeps its messages.
-        session = new SourceSession(
-                target, context, intake, phase == Phase.DONE ? intake.newListener() : MessageListener.NONE);
+        return phase == Phase.DONE
+                ? receiving(plan.target())
+                : new SourceSession(plan.target(), context, intake, MessageListener.NONE);
+    }
+
+    private SourceSession receiving(LocalSubscription source) {
+        return new SourceSession(source, context, intake, plan.topics().before(intake.newListener()));
     }
 
     public SourceSession session() {
@@ -80,9 +95,38 @@ public final class SessionHandover {
 
     public void start() {
         stopped = false;
+        begin();
+        if (plannedFor != null) {
+            followAnswer();
+        }
+    }
+
+    private void begin() {
         var unused = session.subscribed().thenRun(() -> subscribed.complete(null));
         session.start();
         advance();
+    }
+
+    /** Plans again when the operator has said why the node name changed. */
+    private void followAnswer() {
+        if (stopped) {
+            return;
+        }
+        SessionOwners owners = context.store().owners();
+        NameChange change = Objects.requireNonNull(owners.change());
+        if (phase == Phase.DONE && !leaving && !change.equals(plannedFor)) {
+            plannedFor = change;
+            HandoverPlan next = HandoverPlan.prepare(subscription, context.store());
+            if (!next.target().equals(plan.target()) || !next.drained().isEmpty()) {
+                session.stop();
+                plan = next;
+                session = firstSession();
+                begin();
+            }
+        } else if (change.answer() != NameChange.Answer.PENDING && state().subscribed()) {
+            owners.release(plan.target().clientId());
+        }
+        loop.schedule(ANSWER_POLL, this::followAnswer);
     }
 
     public void stop() {
@@ -109,18 +153,21 @@ public final class SessionHandover {
                 nextSession();
             }
         } else if (state.presence() == Presence.LEFT) {
-            oldClientIds.remove();
+            oldSessions.remove();
             nextSession();
         } else if (session.disconnects() >= MAX_DISCONNECTS || (state.connected() && state.problem() != null)) {
+            LocalSubscription old = oldSessions.remove();
             context.monitor()
                     .warn(
                             Kind.HANDOVER_INCOMPLETE,
                             true,
                             "the previous session '%s' could not be drained (%s) and may still hold messages"
-                                    .formatted(
-                                            Printable.of(SessionEntries.clientId(oldClientIds.remove())),
-                                            state.whyNotLeft()),
-                            "Make sure that this client ID is authorized and that no other site uses it, then restart the service");
+                                    .formatted(Printable.of(old.wireClientId()), state.whyNotLeft()),
+                            old.source().equals(subscription.source())
+                                    ? "Make sure that this client ID is authorized and that no other site uses it, then restart the service"
+                                    : "Let the former account '"
+                                            + Printable.of(old.source().username())
+                                            + "' log in with the current password, then restart the service");
             nextSession();
         }
         loop.schedule(POLL, this::advance);
@@ -128,16 +175,16 @@ public final class SessionHandover {
 
     private void nextSession() {
         session.stop();
-        String old = oldClientIds.peek();
-        session = new SourceSession(
-                old == null ? target : target.withClientId(old), context, intake, intake.newListener());
+        LocalSubscription old = oldSessions.peek();
+        LocalSubscription target = plan.target();
+        session = receiving(old == null ? target : old);
         phase = old == null ? Phase.DONE : Phase.DRAINING_OLD;
         if (old != null) {
             log.info(
                     "{}: client ID changed to '{}'; draining the previous session '{}'",
                     target.bridge(),
                     Printable.of(target.wireClientId()),
-                    Printable.of(SessionEntries.clientId(old)));
+                    Printable.of(old.wireClientId()));
         }
         if (old != null || leaving) {
             session.leave();

@@ -8,11 +8,20 @@ import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.binding.SettingType.Kind;
 import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -261,5 +270,62 @@ class EverySettingTest {
                 .anyMatch(text -> text.contains("no effect without"));
         assertThat(allFindings(ConfigurationSources.valid(bridge + "\n" + moreBridge, remote + "\n" + moreRemote)))
                 .noneMatch(text -> text.contains("no effect without"));
+    }
+
+    /** Writes each key into each section, and then moves it to the first place that the advice names. */
+    @Test
+    @Tag("slow")
+    void followingTheAdviceLeadsToASettingThatAcceptsTheValue() {
+        Map<String, Settings<?>> sections = Map.of(
+                "bridges.b.",
+                new Settings<>(BridgeSettings.class),
+                "remotes.r.",
+                new Settings<>(BrokerSettings.class),
+                "queues.declare.q.",
+                Settings.QUEUE,
+                "",
+                Settings.ALL);
+        Map<String, Place> places = places(any -> true).stream().collect(Collectors.toMap(Place::key, place -> place));
+        Map<String, String> samples = new TreeMap<>();
+        places.values()
+                .forEach(place -> samples.put(
+                        place.key.replaceFirst(".*\\.", ""),
+                        Stream.of(place.setting.byDefault(), "1", "a", "a/", "a:1", "http://a:1", "emqx")
+                                .filter(value ->
+                                        !value.isEmpty() && place.setting.type().accepts(value))
+                                .findFirst()
+                                .orElseThrow()));
+        samples.put("retain", "true");
+        Pattern quoted = Pattern.compile("'(?:mqtt-dq\\.)?([^' ]+)'");
+        List<String> wrong = new ArrayList<>();
+        sections.forEach((path, section) -> section.byKey().keySet().stream()
+                .map(key -> key.replaceFirst("[^.]*$", ""))
+                .distinct()
+                .forEach(group -> samples.forEach((name, value) -> {
+                    if (section.byKey().containsKey(group + name) || section.isGroup(group + name)) {
+                        return;
+                    }
+                    String advice = section.unknown(group + name, value);
+                    Matcher first = quoted.matcher(advice);
+                    String key = first.find()
+                            ? first.group(1)
+                                    .replace("bridges.<name>", "bridges.b")
+                                    .replace("remotes.<name>", "remotes.r")
+                                    .replace("<name>", "q")
+                            : "";
+                    boolean leadsOn = Stream.of(path + group + key, path + key, key)
+                            .map(places::get)
+                            .anyMatch(place -> place != null
+                                    && (place.setting.type().accepts(value)
+                                            || advice.contains(
+                                                    place.setting.type().allowed())));
+                    // The others name no single setting: a list, a section, or another action.
+                    if (!leadsOn
+                            && !advice.matches(
+                                    ".*(remove it|is part of|rules\\[]|one is '(remotes|users|rules|lastvalue)').*")) {
+                        wrong.add(path + group + name + " = " + value + ": " + advice);
+                    }
+                })));
+        assertThat(wrong).isEmpty();
     }
 }

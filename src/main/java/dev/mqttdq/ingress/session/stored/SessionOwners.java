@@ -13,6 +13,9 @@ import dev.mqttdq.store.catalog.StoredProperties;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,10 +82,17 @@ public final class SessionOwners {
         return answer == null || answer == Answer.RENAMED;
     }
 
-    /** The text with this node's name in place of the name under which the session was created. */
-    public String renamed(String key, String text) {
+    /** Whether a stored text becomes the current one if this node's name replaces some occurrences of the session's. */
+    public boolean differByName(String key, String stored, String current) {
         String former = formerName(key);
-        return former == null ? text : text.replace(former, configuration().nodeName());
+        if (former == null) {
+            return false;
+        }
+        String either = "(?:" + Pattern.quote(former) + "|"
+                + Pattern.quote(configuration().nodeName()) + ")";
+        return current.matches(Stream.of(stored.split(Pattern.quote(former), -1))
+                .map(Pattern::quote)
+                .collect(Collectors.joining(either)));
     }
 
     /** The source with the session's user name. mosquitto deletes the queued messages that a new user may not read. */

@@ -1,0 +1,120 @@
+package dev.mqttdq.config.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Reload;
+import dev.mqttdq.file.AtomicFile;
+import dev.mqttdq.testkit.WholeFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Clock;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class LastGoodFileTest {
+
+    private static final String GOOD = """
+            remotes.r { server = localhost, username = u, password = "${EMQXDQ_PASSWORD}" }
+            bridges.b { remote = r, filter_topic = "a/#", remote_topic = "${node}/${topic}" }
+            """;
+
+    private final ConfigurationSources sources = ConfigurationSources.hocon("").variable("EMQXDQ_PASSWORD", "hunter2");
+
+    @TempDir
+    private Path directory;
+
+    private ConfigurationService start(String text) {
+        sources.property(
+                        "mqtt-dq.config-file",
+                        WholeFile.write(directory.resolve("c.conf"), text).toString())
+                .property("mqtt-dq.data-dir", directory.resolve("data").toString());
+        ConfigurationService service = new ConfigurationService(
+                sources.serviceLoader(), Executors.newSingleThreadScheduledExecutor(), Clock.systemUTC());
+        service.startSaving();
+        return service;
+    }
+
+    private Path copy() {
+        return directory.resolve("data/last-good-file.json");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "# comment", "bridges {", "\0\0\0", GOOD + "bridges.b.pool_sise = 1"})
+    void startsFromTheCopyAndRemovesNothingUntilTheFileIsFixed(String broken) {
+        start(GOOD).close();
+        start(broken).close();
+
+        try (ConfigurationService service = start(broken)) {
+            assertThat(service.current().bridges().get("b").remote().password().value())
+                    .isEqualTo("hunter2");
+            assertThat(service.state().isRejected()).isTrue();
+            assertThat(service.reload().join().outcome()).isEqualTo(Reload.Outcome.REJECTED);
+            assertThat(service.isComplete()).isFalse();
+
+            WholeFile.write(directory.resolve("c.conf"), GOOD + "# fixed");
+            service.reload().join();
+            assertThat(service.isComplete()).isTrue();
+            assertThat(copy()).content().contains("# fixed");
+        }
+    }
+
+    @Test
+    void theCopyIsPrivateAndUnresolved() throws IOException {
+        start(GOOD).close();
+
+        assertThat(copy()).content().contains("${EMQXDQ_PASSWORD}", "${node}").doesNotContain("hunter2");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(copy())))
+                .isEqualTo("rw-------");
+    }
+
+    @Test
+    void aFirstStartFailsAndSoDoesAnyStartOnRequest() {
+        assertThatThrownBy(() -> start("typo = 1")).isInstanceOf(InvalidConfigurationException.class);
+        start(GOOD).close();
+        sources.variable("MQTT_DQ_REQUIRE_VALID_CONFIG", "true");
+
+        assertThatThrownBy(() -> start("typo = 1")).hasMessageContaining("typo");
+        assertThatThrownBy(() -> start("")).hasMessageContaining("the file is empty");
+    }
+
+    @Test
+    void readsFormatOneForTheSamePathOnly() throws IOException {
+        String stored = "{\"version\":1,\"path\":\"%s\",\"text\":\"remotes.r.server = h\"}";
+        Files.createDirectory(directory.resolve("data"));
+        Files.writeString(copy(), stored.formatted("/other.conf"));
+        assertThatThrownBy(() -> start("typo = 1")).hasMessageContaining("typo");
+
+        Files.writeString(copy(), stored.formatted(directory.resolve("c.conf")));
+        try (ConfigurationService service = start("typo = 1")) {
+            assertThat(service.current().remotes()).containsOnlyKeys("r");
+        }
+    }
+
+    @Test
+    void aCopyThatCannotBeUpdatedIsDeleted() throws IOException {
+        start(GOOD).close();
+        Files.createDirectories(Path.of(copy() + AtomicFile.TEMPORARY, "in the way"));
+
+        start(GOOD + "bridges.b.queue.max_total_bytes = 9GB").close();
+
+        assertThat(copy()).doesNotExist();
+    }
+
+    @Test
+    void warnsOfAnEmptyFirstFileAndOfACommonName() {
+        sources.property("mqtt-dq.node-name", "mqtt-dq-0");
+        try (ConfigurationService service = start("")) {
+            assertThat(service.warnings()).singleElement().asString().contains("is empty");
+        }
+        try (ConfigurationService service = start(GOOD)) {
+            assertThat(service.warnings()).singleElement().asString().contains("unlikely to be unique");
+        }
+    }
+}

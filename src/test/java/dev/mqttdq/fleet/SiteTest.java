@@ -1,0 +1,30 @@
+package dev.mqttdq.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SiteTest {
+
+    private static final Instant NOW = Instant.parse("2026-01-15T10:00:00Z");
+
+    @ParameterizedTest
+    @CsvSource({
+        "40, 90, only 40 MB of disk space are free",
+        "900, -1, a certificate expired at 2026-01-14T10:00:00Z",
+        "900, 90,"
+    })
+    void lowDiskSpaceAndAnExpiredCertificateNeedAttention(long megabytes, int days, @Nullable String reason) {
+        Report.Instance instance =
+                new Report.Instance(null, null, null, megabytes << 20, NOW.plus(Duration.ofDays(days)));
+        Site site = new Site("ship", true, NOW, new Report(NOW, "0.5.0", List.of(), instance), false);
+
+        assertThat(site.reason()).isEqualTo(reason);
+        assertThat(site.status(NOW)).isEqualTo(reason == null ? Site.Status.OK : Site.Status.DEGRADED);
+    }
+}
