@@ -45,6 +45,7 @@ public final class Migration {
             "local-sessions.properties.shared",
             "local-sessions.properties.protocols",
             "local-sessions.properties.exclusive",
+            "server-versions.properties",
             "queue-sessions.properties",
             "queue-sessions.properties.drops",
             "queue-sessions.properties.protocols",

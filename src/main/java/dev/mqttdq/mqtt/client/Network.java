@@ -13,6 +13,7 @@ import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SessionMember;
 import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.VersionStore;
 import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.connection.NioPlatform;
 import dev.mqttdq.mqtt.connection.ServerVersions;
@@ -88,6 +89,11 @@ public final class Network implements AutoCloseable {
 
     TlsClients tls() {
         return tls;
+    }
+
+    /** Call it before connecting. */
+    public void storeVersionsIn(VersionStore store) {
+        versions.storeIn(store);
     }
 
     public Platform platform() {
