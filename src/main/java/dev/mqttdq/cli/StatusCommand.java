@@ -73,6 +73,7 @@ final class StatusCommand implements Callable<Integer> {
                         "FULL-IN",
                         "REASON"),
                 status.path("bridges").valueStream().map(StatusCommand::row));
+        status.path("bridges").forEach(this::printNotes);
         List<JsonNode> batched = status.path("bridges")
                 .valueStream()
                 .filter(bridge -> bridge.has("batches"))
@@ -95,6 +96,18 @@ final class StatusCommand implements Callable<Integer> {
         if (!status.path("queues").isEmpty()) {
             terminal.out().println();
             QueuesCommand.table(status.path("queues"), terminal);
+        }
+    }
+
+    /** The status ok has no reason, but it may have advice and warnings. */
+    private void printNotes(JsonNode bridge) {
+        if (bridge.path("status").asString().equals("ok")) {
+            Stream.concat(
+                            Stream.of(bridge.path("advice")),
+                            bridge.path("warnings").valueStream().map(warning -> warning.path("message")))
+                    .filter(JsonNode::isString)
+                    .forEach(note -> terminal.out()
+                            .println("Note on " + bridge.path("name").asString() + ": " + note.asString()));
         }
     }
 

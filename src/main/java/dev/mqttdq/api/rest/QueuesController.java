@@ -389,6 +389,8 @@ class QueuesController {
         tree.put("stats", queue.stats());
         tree.put("free_bytes", freeBytes);
         List<String> warnings = LikelyMistakes.ofQueue(settings, configuration.queues());
+        warnings =
+                Stream.concat(warnings.stream(), queue.sourceNotices().stream()).toList();
         if (!warnings.isEmpty()) {
             tree.put("warnings", warnings);
         }
