@@ -70,6 +70,7 @@ export const replay = {
 };
 export const fleet = query => call('GET', `fleet?${new URLSearchParams(query)}`);
 export const removeSite = name => call('DELETE', `fleet?name=${at(name)}`);
+export const listener = search => call('GET', `listener?${new URLSearchParams({search})}`);
 export const countOrphans = bridge => call('GET', `orphans/${at(bridge)}`);
 export const purge = bridge => call('DELETE', `orphans/${at(bridge)}`);
 /** Where the messages of a bridge or queue are. */

@@ -11,6 +11,7 @@ import {Overview} from './overview.js';
 import {BridgePage} from './bridge.js';
 import {QueuePages} from './queues.js';
 import {useConfiguration} from './configuration.js';
+import {Connections} from './connections.js';
 import {Editor} from './editor.js';
 import {Logo, ThemeButton} from './parts.js';
 
@@ -137,6 +138,8 @@ function App() {
           ? html`<${QueuePages} isV2=${data.config.defaults === 'v2'} name=${place[0]} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
         : page === 'fleet'
           ? html`<${Fleet} act=${act} />`
+        : page === 'clients'
+          ? html`<${Connections} />`
         : page === 'first'
           ? html`<${FirstMessage} name=${place[0]} bridge=${data.bridges.find(bridge => bridge.name === place[0])} />`
         : page === 'bridges'
@@ -173,6 +176,7 @@ function Header({data, page, home, troubled, sites, unsaved}) {
         <nav class="places" aria-label="Pages">
           ${place('#/', 'Bridges', page === undefined || page === 'bridges' || page === 'first', troubled.bridges)}
           ${place('#/queues', 'Queues', page === 'queues', troubled.queues)}
+          ${place('#/clients', 'Clients', page === 'clients', [])}
           ${data.fleet && place('#/fleet', 'Fleet', page === 'fleet', {length: sites})}
           <a href="api.html">API</a>
         </nav>

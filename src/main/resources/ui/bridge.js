@@ -197,7 +197,7 @@ function Settings({settings}) {
       <summary><h2>Active settings</h2> <span class="muted">defaults filled in, secrets masked</span></summary>
       <div class="pair">
         <${Fields} title="Bridge" fields=${settings.bridge} />
-        <${Fields} title=${`From ${settings.bridge.source ?? LOCAL}`} fields=${settings.source} />
+        ${settings.source.server !== 'listener' && html`<${Fields} title=${`From ${settings.bridge.source ?? LOCAL}`} fields=${settings.source} />`}
         <${Fields} title=${`To ${settings.bridge.remote}`} fields=${settings.remote} />
       </div>
     </details>`;

@@ -48,7 +48,7 @@ function Field({id, field: {key, label, help, spec, required}, name, value, befo
     <div class=${`field ${problem ? 'bad' : ''} ${value === before ? '' : 'changed'}`}>
       <label for=${id}>${label && html`<strong>${label}</strong> `}${key}</label>
       ${spec.writeOnly ? html`<${SecretInput} ...${common} keepable=${before === MASK} />`
-        : key === 'remote' || key === 'source' ? html`<${Choice} ...${common} choices=${['', ...remotes, LOCAL]} />`
+        : key === 'remote' || key === 'source' ? html`<${Choice} ...${common} choices=${[...new Set(['', ...remotes, LOCAL, key === 'source' ? 'listener' : ''])]} />`
         : isList(spec) ? html`<${Lines} ...${common} />`
         : spec.type === 'boolean' ? html`<${Switch} ...${common} />`
         : spec.enum ? html`<${Choice} ...${common} choices=${['', ...spec.enum]} />`

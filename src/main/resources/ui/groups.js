@@ -6,7 +6,7 @@
 /** @type {Layout} */
 const BRIDGE = {
   main: {
-    source: ['Source broker', 'The broker at which the bridge subscribes.'],
+    source: ['Source broker', 'The broker at which the bridge subscribes, or listener for devices that publish to mqtt-dq.'],
     filter_topic: ['Topics to forward', 'One topic filter per line, such as devices/#.'],
     remote: ['Destination broker', 'The broker to which the messages are forwarded.'],
     remote_topic: ['Topic at the destination', '${topic} stands for the original topic, as in plant-7/${topic}.'],

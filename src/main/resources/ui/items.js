@@ -21,7 +21,7 @@ export function Forms({section, name, config: {schema, base, tree, problems, rea
           <div class="title itemhead">
             <a class="back" href="#/config">← All</a>
             <h2>Local broker</h2>
-            <span class="muted">the default source of bridges, and the source of all message queues</span>
+            <span class="muted">the default source of bridges and message queues</span>
           </div>
           <${ItemForm} section=${LOCAL} name=${LOCAL} item=${item} before=${base.tree.local} fields=${fields} remotes=${[]}
                        problems=${problemsOf(problems, LOCAL)} readOnly=${readOnly !== null} onChange=${local => edit({...tree, local})} />

@@ -2,13 +2,14 @@ import {html, useEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 
 /** Fields that stay text also where that looks like a number. */
-const TEXTS = ['name', 'topic_filter', 'key_expression', 'priority_expression', 'dead_letter_queue'];
+const TEXTS = ['name', 'topic_filter', 'key_expression', 'priority_expression', 'dead_letter_queue', 'source'];
 const STRATEGIES = ['random', 'round_robin', 'least_inflight'];
 
 /** What can be set; `once` only while the queue is made, `lastvalue` only where it is a last-value queue. */
 const FIELDS = [
   {key: 'name', once: true, required: true, hint: 'Letters, digits, dot, _ and -'},
   {key: 'topic_filter', once: true, required: true, hint: 'Topics to store, such as devices/+/command'},
+  {key: 'source', hint: 'local, listener, or the name of a remote; leave empty for the default'},
   {key: 'is_lastvalue', once: true, kind: 'switch', hint: 'A new message replaces the unconsumed one with the same key'},
   {key: 'key_expression', lastvalue: true, hint: "For example, message.topic or json_value(message.payload, 'id')"},
   {key: 'priority_expression', hint: 'An expression that yields 0 to 9, such as json_value(message.payload, \'priority\'); higher first'},

@@ -184,6 +184,7 @@ function Consumers({queue}) {
 function Settings({queue}) {
   const rows = [
     ['topic_filter', queue.topic_filter],
+    ['source', queue.source ?? 'local'],
     ['is_lastvalue', queue.is_lastvalue],
     ...(queue.is_lastvalue ? [['key_expression', queue.key_expression]] : []),
     ['priority_expression', queue.priority_expression ?? 'none'],

@@ -14,7 +14,7 @@ const PAUSE = 300;
 export function useWay(text, isName, bridges) {
   const topic = text.trim();
   const asked = topic !== '' && !/[+#]/.test(topic) && (topic.includes('/') || !isName);
-  const sources = [...new Set([LOCAL, ...bridges.map(bridge => bridge.source ?? LOCAL)])].join('\n');
+  const sources = [...new Set([LOCAL, 'listener', ...bridges.map(bridge => bridge.source ?? LOCAL)])].join('\n');
   const [found, setFound] = useState(null);
   useEffect(() => {
     setFound(null);

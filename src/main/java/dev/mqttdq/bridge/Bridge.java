@@ -16,6 +16,7 @@ import dev.mqttdq.egress.send.RemotePublisher;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.IngressAdapter;
+import dev.mqttdq.ingress.SourceAdapter;
 import dev.mqttdq.ingress.batch.Unbatcher;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.IngressState.Presence;
@@ -65,9 +66,12 @@ final class Bridge implements Running {
     private final BridgeContext context;
     private final BridgePartitions partitions;
     private final EventLoop ingressLoop;
-    private final IngressAdapter ingress;
+    private final SourceAdapter ingress;
     private final ConnectorPool connectors;
-    private final RetainedRestore restore;
+
+    /** Null if the source is the listener. */
+    private final @Nullable RetainedRestore restore;
+
     private final InboundFlow inbound;
     private final IntegrationFlowRegistration outbound;
 
@@ -156,13 +160,15 @@ final class Bridge implements Running {
                 counters.source());
         ingress = inbound.adapter();
         ingress.setCommitInterval(settings.queue().commitInterval());
-        restore = new RetainedRestore(
-                settings,
-                ingress,
-                counters.queue(),
-                counters::failedConnects,
-                context.sources(),
-                context.network().random());
+        restore = ingress instanceof IngressAdapter broker
+                ? new RetainedRestore(
+                        settings,
+                        broker,
+                        counters.queue(),
+                        counters::failedConnects,
+                        context.sources(),
+                        context.network().random())
+                : null;
         reconfigureIngress(settings);
     }
 
@@ -183,15 +189,17 @@ final class Bridge implements Running {
 
     @Override
     public void start() {
-        if (RetainedRestore.appliesTo(settings)) {
-            ingress.setRetainedPolicy(restore);
+        if (restore != null && ingress instanceof IngressAdapter broker && RetainedRestore.appliesTo(settings)) {
+            broker.setRetainedPolicy(restore);
             partitions.dropOutdated(restore::outdatedCopies);
             context.sources().add(settings.name(), restore);
-            watchRetained();
+            watchRetained(restore);
         }
         counters.warnings().clear();
         if (unbatcher != null) {
-            unbatcher.listenOnly(settings.batch().listenOnly());
+            // The listener has no subscriptions for receipts, and its PUBACK proves as much.
+            unbatcher.listenOnly(
+                    settings.batch().listenOnly() || settings.source().isListener());
             unbatcher.start();
         }
         connectors.start();
@@ -200,13 +208,15 @@ final class Bridge implements Running {
             replays.watchSpace();
         }
         watchSurplus();
-        context.sources().add(settings.name(), ingress);
+        if (ingress instanceof IngressAdapter broker) {
+            context.sources().add(settings.name(), broker);
+        }
     }
 
-    private void watchRetained() {
+    private void watchRetained(RetainedRestore retained) {
         ingressLoop.schedule(RETAINED_CHECK, () -> {
-            restore.check(connectors.snapshots());
-            watchRetained();
+            retained.check(connectors.snapshots());
+            watchRetained(retained);
         });
     }
 
@@ -241,7 +251,9 @@ final class Bridge implements Running {
         currentSettings = next;
         connectors.reconfigure(next);
         partitions.reconfigure(next);
-        restore.reconfigure(next);
+        if (restore != null) {
+            restore.reconfigure(next);
+        }
         reconfigureIngress(next);
     }
 
@@ -297,8 +309,10 @@ final class Bridge implements Running {
     @Override
     public void stop() throws InterruptedException {
         try {
-            context.sources().remove(settings.name(), ingress);
-            context.sources().remove(settings.name(), restore);
+            if (restore != null && ingress instanceof IngressAdapter broker) {
+                context.sources().remove(settings.name(), broker);
+                context.sources().remove(settings.name(), restore);
+            }
             if (replays != null) {
                 replays.stop();
             }

@@ -221,7 +221,9 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
 
     @Override
     protected Optional<String> clientId() {
-        return isWanted() ? Optional.of(subscription().clientId()) : Optional.empty();
+        return isWanted() && !settings().source().isListener()
+                ? Optional.of(subscription().clientId())
+                : Optional.empty();
     }
 
     private LocalSubscription subscription() {
@@ -229,17 +231,15 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
     }
 
     static LocalSubscription subscription(Configuration now, BridgeSettings settings, SessionStore sessions) {
+        if (settings.source().isListener()) {
+            return LocalSubscription.ofListener(settings.name(), settings.source(), Selection.of(settings));
+        }
         String shareGroup = now.cluster().enabled() ? now.shareGroup(settings) : null;
         LocalSubscription subscription = LocalSubscription.of(
                 settings.name(),
                 settings.renamedFrom(),
                 settings.source(),
-                new Selection(
-                        settings.filterTopic(),
-                        settings.excluded(),
-                        settings.maxHops(),
-                        settings.site(),
-                        settings.unbatch()),
+                Selection.of(settings),
                 new Instance(now.nodeName(), shareGroup),
                 sessions);
         return now.subscribersWithClientIdOf(settings.source()).size() > 1

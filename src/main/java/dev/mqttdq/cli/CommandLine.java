@@ -60,6 +60,7 @@ public final class CommandLine {
             "resume",
             "messages",
             "queues",
+            "connections",
             "fleet",
             "site",
             "top",
@@ -146,6 +147,7 @@ public final class CommandLine {
             case "messages" ->
                 new picocli.CommandLine(new MessagesCommand(terminal)).addSubcommand(new ReplayCommand(terminal));
             case "queues" -> new QueuesCommand(terminal);
+            case "connections" -> new ConnectionsCommand(terminal);
             case "fleet" -> new FleetCommand(terminal);
             case "site" -> new SiteCommand(terminal);
             case "top" -> new TopCommand(terminal);

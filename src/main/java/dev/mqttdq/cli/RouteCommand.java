@@ -8,9 +8,9 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationLoader;
-import dev.mqttdq.config.settings.BrokerSettings;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -26,8 +26,13 @@ final class RouteCommand implements Runnable {
     @Parameters(index = "1", paramLabel = "TOPIC", description = "Topic without wildcards.")
     String topic = "";
 
-    @Parameters(index = "2", arity = "0..1", paramLabel = "BROKER", description = "Source broker (default: local).")
-    String broker = BrokerSettings.LOCAL;
+    @Parameters(
+            index = "2",
+            arity = "0..1",
+            paramLabel = "BROKER",
+            description = "Source (default: local and listener).")
+    @Nullable
+    String broker;
 
     @Mixin
     NodeOption node = new NodeOption();
@@ -49,18 +54,19 @@ final class RouteCommand implements Runnable {
 
     private void print(Configuration configuration) {
         CheckCommand.report(configuration.notices(), terminal);
-        List<Route> routes = Route.of(configuration, topic, broker);
+        List<String> sources = broker == null ? configuration.deviceSources() : List.of(broker);
+        List<Route> routes = Route.of(configuration, topic, sources);
         routes.forEach(route -> terminal.out().println(describe(route)));
         if (routes.isEmpty()) {
             terminal.out().println("no bridge matches " + topic);
         }
-        if (broker.equals(BrokerSettings.LOCAL)) {
-            configuration.queues().declared().values().stream()
-                    .filter(queue -> queue.topicFilter().matches(topic))
-                    .forEach(queue -> terminal.out()
-                            .println("queue " + queue.name() + ": matched by "
-                                    + queue.topicFilter().value()));
-        }
+
+        configuration.queues().declared().values().stream()
+                .filter(queue -> sources.contains(queue.sourceName())
+                        && queue.topicFilter().matches(topic))
+                .forEach(queue -> terminal.out()
+                        .println("queue " + queue.name() + ": matched by "
+                                + queue.topicFilter().value()));
     }
 
     private static String describe(Route route) {

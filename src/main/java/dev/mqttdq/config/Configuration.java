@@ -6,6 +6,7 @@ import dev.mqttdq.config.settings.CanarySettings;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.FleetSettings;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.settings.TrafficSettings;
@@ -14,6 +15,7 @@ import dev.mqttdq.config.value.Records;
 import dev.mqttdq.config.value.SitePlaceholders;
 import jakarta.validation.constraints.Pattern;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +62,8 @@ public record Configuration(
         Set<String> implied,
         List<Notice> notices) {
 
+    public static final String LOCAL_SERVER = "local.server";
+
     private static final String NAME = "[A-Za-z0-9_-]+";
     private static final String NAME_RULE = "names must consist of letters, digits, '_' and '-'";
 
@@ -99,6 +103,43 @@ public record Configuration(
     /** The local broker or the remote with this name; null if there is none. */
     public @Nullable BrokerSettings broker(String name) {
         return name.equals(BrokerSettings.LOCAL) ? local : remotes.get(name);
+    }
+
+    /** Whether a source of this name is the listener. */
+    public boolean isListener(String source) {
+        return source.equals(BrokerSettings.LISTENER) && !remotes.containsKey(source);
+    }
+
+    /** The enabled bridges whose source is the listener. */
+    public List<BridgeSettings> listenerBridges() {
+        return bridges.values().stream()
+                .filter(bridge -> bridge.enable() && bridge.source().isListener())
+                .toList();
+    }
+
+    /**
+     * False if clients use the listener instead, and nothing sets or uses {@code local}.
+     *
+     * @param allQueues including those that were created through the API
+     */
+    public boolean hasLocalBroker(Collection<MessageQueueSettings> allQueues) {
+        return !implied.contains(LOCAL_SERVER)
+                || allQueues.isEmpty()
+                        && bridges.values().stream()
+                                .noneMatch(bridge -> bridge.source().isListener())
+                || allQueues.stream().anyMatch(queue -> queue.sourceName().equals(BrokerSettings.LOCAL))
+                || bridges.values().stream()
+                        .anyMatch(bridge ->
+                                bridge.source().isLocal() || bridge.remote().isLocal())
+                || notifying.at().contains(BrokerSettings.LOCAL)
+                || BrokerSettings.LOCAL.equals(fleet.source());
+    }
+
+    /** The sources at which this site's devices publish. */
+    public List<String> deviceSources() {
+        return isListener(BrokerSettings.LISTENER)
+                ? List.of(BrokerSettings.LOCAL, BrokerSettings.LISTENER)
+                : List.of(BrokerSettings.LOCAL);
     }
 
     /** The directory that holds only the message queues. */

@@ -41,6 +41,9 @@ final class RiskyDefaults {
         }
         note(path + ".max_inflight", "32, which limits throughput on high-latency links");
         BrokerSettings source = bridge.source();
+        if (source.isListener()) {
+            return;
+        }
         if (!source.isLocal() && source.link().clientid() == null) {
             note(source.key() + ".clientid_prefix", "the same value at every site");
         }

@@ -45,11 +45,11 @@ public record Route(
     /**
      * The routes of a message with this topic: one for each bridge that subscribes to it at that broker, sorted by name.
      *
-     * @param broker where it is published: {@code local}, or a remote
+     * @param broker where it is published: {@code local}, {@code listener}, or a remote
      * @throws IllegalArgumentException if the topic is not a valid topic name (MQTT 5.0 section 4.7.3)
      */
     public static List<Route> of(Configuration configuration, String topic, String broker) {
-        if (configuration.broker(broker) == null) {
+        if (configuration.broker(broker) == null && !configuration.isListener(broker)) {
             throw new IllegalArgumentException(
                     "Unknown broker '" + Printable.of(broker) + "': use local or the name of a remote");
         }
@@ -61,6 +61,12 @@ public record Route(
                 .filter(bridge -> bridge.source().name().equals(broker))
                 .flatMap(bridge -> first(bridge.filterTopic(), onWire(bridge, topic)).stream()
                         .map(filter -> of(configuration, bridge, filter, topic)))
+                .toList();
+    }
+
+    public static List<Route> of(Configuration configuration, String topic, List<String> sources) {
+        return sources.stream()
+                .flatMap(source -> of(configuration, topic, source).stream())
                 .toList();
     }
 

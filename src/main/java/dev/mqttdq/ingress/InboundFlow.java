@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress;
 
+import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
@@ -16,7 +17,7 @@ import org.springframework.integration.dsl.context.IntegrationFlowContext.Integr
 import org.springframework.integration.endpoint.MessageProducerSupport;
 
 /**
- * Assembles and stops the path from a source broker to storage, for a bridge, a message queue or the queue of a removed bridge. The
+ * Assembles and stops the path from a source to storage, for a bridge, a message queue or the queue of a removed bridge. The
  * caller owns the loop and the partitions, and closes them after {@link #stop}, so that no message arrives at a closed store.
  *
  * <p>Belongs to the thread that starts and stops its owner, which must not be the loop.
@@ -35,6 +36,9 @@ public final class InboundFlow {
 
         /** Stops and unregisters a flow. */
         void remove(IntegrationFlowRegistration flow);
+
+        /** Where the listener finds the flows that it feeds. */
+        ListenerSources listenerSources();
     }
 
     /** The services that a flow runs on. */
@@ -59,7 +63,7 @@ public final class InboundFlow {
     private final Registry flows;
     private final EventLoop loop;
     private final HeapShare heap;
-    private final IngressAdapter adapter;
+    private final SourceAdapter adapter;
     private final IntegrationFlowRegistration registration;
     private boolean stopped;
 
@@ -82,13 +86,17 @@ public final class InboundFlow {
         flows = context.flows();
         loop = context.runtime().loop();
         heap = context.runtime().network().held();
-        adapter = new IngressAdapter(
-                subscription,
-                context.sessions(),
-                context.runtime(),
-                new ReceiveBudget(() -> Math.min(target.maxPendingBytes(), heap.bytes())),
-                target.enqueued(),
-                monitor);
+        if (subscription.source().isListener()) {
+            adapter = new ListenerAdapter(subscription, context, target.enqueued(), monitor);
+        } else {
+            adapter = new IngressAdapter(
+                    subscription,
+                    context.sessions(),
+                    context.runtime(),
+                    new ReceiveBudget(() -> Math.min(target.maxPendingBytes(), heap.bytes())),
+                    target.enqueued(),
+                    monitor);
+        }
         if (target.channels().size() > 1) {
             adapter.expectSeveralPartitions();
         }
@@ -97,7 +105,7 @@ public final class InboundFlow {
     }
 
     /** Reports and controls the source session. Any thread may call. */
-    public IngressAdapter adapter() {
+    public SourceAdapter adapter() {
         return adapter;
     }
 

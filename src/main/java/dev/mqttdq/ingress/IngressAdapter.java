@@ -9,22 +9,15 @@ import dev.mqttdq.ingress.session.SourceSession;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
-import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.RenewedFiles;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.integration.endpoint.MessageProducerSupport;
-import org.springframework.messaging.support.GenericMessage;
 
 /**
- * The Spring Integration endpoint at the start of an {@link InboundFlow}. It connects a {@link SourceSession} to a {@link Receiver}.
+ * The adapter for a source broker. It connects a {@link SourceSession} to a {@link Receiver}.
  *
  * <p>A QoS 1 or 2 message is acknowledged only after it is stored, in the order of arrival. The broker redelivers those that were
  * unacknowledged when the connection closed or the process exited; a QoS 0 message that was not stored by then is lost, as MQTT allows.
@@ -33,24 +26,17 @@ import org.springframework.messaging.support.GenericMessage;
  * <p>Any thread may call, except where a method says otherwise. Messages pass on the connection's thread, and the session runs on the
  * loop.
  */
-public final class IngressAdapter extends MessageProducerSupport {
+public final class IngressAdapter extends SourceAdapter {
 
-    private static final Logger log = LoggerFactory.getLogger(IngressAdapter.class);
-    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final Duration DRAIN_POLL = Duration.ofMillis(10);
 
     /** One idle poll is not enough, because the connection may still hold decoded messages. */
     private static final int EXTRA_IDLE_POLLS = 2;
 
-    private final LocalSubscription subscription;
     private final SessionContext context;
-    private final EventLoop loop;
-    private final MessageFilter filter;
-    private final CommitWindow window;
+
     private final Receiver receiver;
     private final SessionHandover sessions;
-    private final RepeatedWarning slowStorage;
-    private volatile Duration enqueueTimeout = Duration.ofSeconds(5);
 
     /**
      * @param budget bounds the messages that are received and not yet stored
@@ -63,26 +49,15 @@ public final class IngressAdapter extends MessageProducerSupport {
             ReceiveBudget budget,
             EnqueueCounter enqueued,
             SourceMonitor monitor) {
-        this.subscription = subscription;
-        loop = runtime.loop();
-        slowStorage = new RepeatedWarning(loop::nanoTime);
+        super(subscription, store, runtime, enqueued, monitor);
         context = SessionContext.of(subscription, store, runtime, budget, monitor);
-        filter = new MessageFilter(subscription, store, enqueued, monitor, runtime);
-        window = new CommitWindow(
-                loop,
-                subscription.source().receiveMaximum(),
-                batch -> sendMessage(new GenericMessage<>(new Arrival.Batch(batch))));
+
         receiver = new Receiver(context, filter, enqueued, this::session, window);
         sessions = new SessionHandover(subscription, context, receiver);
     }
 
     private SourceSession session() {
         return sessions.session();
-    }
-
-    /** The messages are spread over partitions, so topics do not keep their order among each other. Call it before the start. */
-    public void expectSeveralPartitions() {
-        filter.expectSeveralPartitions();
     }
 
     /** Ends a pending reconnect back-off. */
@@ -110,11 +85,10 @@ public final class IngressAdapter extends MessageProducerSupport {
         return context.retained().epoch();
     }
 
+    @Override
     public IngressState state() {
         IngressState now = sessions.state();
-        String problem = now.subscribed() && filter.isLooping()
-                ? "messages come back that were forwarded max_hops times before"
-                : now.problem();
+        String problem = now.subscribed() && filter.isLooping() ? MessageFilter.LOOP_PROBLEM : now.problem();
         return new IngressState(
                 now.connected(),
                 now.subscribed(),
@@ -124,6 +98,7 @@ public final class IngressAdapter extends MessageProducerSupport {
     }
 
     /** Completes when the broker first grants the subscription. No later message is missed. */
+    @Override
     public CompletableFuture<Void> subscribed() {
         return sessions.subscribed().copy();
     }
@@ -137,29 +112,15 @@ public final class IngressAdapter extends MessageProducerSupport {
      * Unsubscribes, stores the broker's backlog for this session, and then ends the session. This has no timeout and continues across
      * reconnects; {@link IngressState#presence} reports the progress. It may be called before the start, and repeatedly.
      */
+    @Override
     public void leave() {
         loop.execute(() -> sessions.setLeaving(true));
     }
 
     /** Cancels {@link #leave} at any stage, and subscribes again. */
+    @Override
     public void stay() {
         loop.execute(() -> sessions.setLeaving(false));
-    }
-
-    /**
-     * Applies the settings that need no new session.
-     *
-     * @param enqueueTimeout how long a message may wait for storage before a warning is logged
-     * @param storeQos0 whether QoS 0 messages are stored; evaluated for each of them
-     */
-    public void reconfigure(Duration enqueueTimeout, BooleanSupplier storeQos0) {
-        this.enqueueTimeout = enqueueTimeout;
-        filter.storeQos0If(storeQos0);
-    }
-
-    /** Collects messages for up to this long before they are stored. Call it before the start. */
-    public void setCommitInterval(Duration interval) {
-        window.setInterval(interval);
     }
 
     @Override
@@ -180,6 +141,7 @@ public final class IngressAdapter extends MessageProducerSupport {
     }
 
     /** Stops reading, waits until all received messages are stored, and disconnects. Never call it on the loop. */
+    @Override
     void drain(Duration timeout) throws InterruptedException {
         context.budget().shut();
         window.setInterval(Duration.ZERO);
@@ -223,16 +185,5 @@ public final class IngressAdapter extends MessageProducerSupport {
                 scheduleCheck();
             }
         });
-    }
-
-    private void warnIfSlow(long sinceNanos) {
-        Duration waited = Duration.ofNanos(loop.nanoTime() - sinceNanos);
-        if (waited.compareTo(enqueueTimeout) >= 0) {
-            slowStorage.warn(suppressed -> log.warn(
-                    "mqtt_dq_enqueue_timeout: bridge={} a message has waited {} ms for the disk; it is not lost and is"
-                            + " acknowledged when it is stored",
-                    subscription.bridge(),
-                    waited.toMillis()));
-        }
     }
 }

@@ -22,6 +22,8 @@ import java.util.stream.Stream;
  */
 final class MessageFilter {
 
+    static final String LOOP_PROBLEM = "messages come back that were forwarded max_hops times before";
+
     private static final long LOOP_VISIBLE_NANOS = Duration.ofMinutes(1).toNanos();
 
     private static final String SPARKPLUG = "spBv1.0/";

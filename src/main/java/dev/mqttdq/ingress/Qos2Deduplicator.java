@@ -4,7 +4,6 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.zip.CRC32C;
 
 /**
  * Recognizes a QoS 2 message that the broker redelivers on a resumed session because our PUBREC did not reach it. The packet ID alone
@@ -22,9 +21,7 @@ final class Qos2Deduplicator {
         if (publish.qos() != Qos.EXACTLY_ONCE) {
             return false;
         }
-        CRC32C crc = new CRC32C();
-        crc.update(publish.payload());
-        long checksum = ((long) publish.topic().hashCode() << Integer.SIZE) | crc.getValue();
+        long checksum = publish.checksum();
         Unreleased original = byPacketId.get(publish.packetId());
         if (publish.duplicate()
                 && original != null

@@ -114,7 +114,7 @@ final class Receiver implements Intake {
                 BridgeMessage message = publish.message(arrivedAt);
                 if (retained.policy().admit(message, origin != null)) {
                     bytes += message.weight();
-                    accepted.add(new Arrival(this, message, origin == null ? null : origin.key(), ticket, now));
+                    accepted.add(new BrokerArrival(this, message, origin == null ? null : origin.key(), ticket, now));
                     continue;
                 }
             }
@@ -171,18 +171,18 @@ final class Receiver implements Intake {
         return sequence;
     }
 
-    void release(Arrival arrival) {
+    void release(BrokerArrival arrival) {
         budget.release(arrival.message().weight());
         if (budget.held() < 0) {
             throw new IllegalStateException("bug: a received message had more than one outcome");
         }
     }
 
-    void stored(Arrival arrival) {
+    void stored(BrokerArrival arrival) {
         enqueued.stored(arrival.message(), Duration.ofNanos(loop.nanoTime() - arrival.sinceNanos()));
     }
 
-    void failed(Arrival arrival, StorageException reason) {
+    void failed(BrokerArrival arrival, StorageException reason) {
         if (reason.kind() == StorageException.Kind.TOO_LARGE) {
             enqueued.warn(arrival.message().topic(), reason.getMessage());
         } else if (reason.kind() != StorageException.Kind.CLOSED) {

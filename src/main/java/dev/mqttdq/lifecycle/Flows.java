@@ -2,6 +2,7 @@ package dev.mqttdq.lifecycle;
 
 import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.PartitionChannel;
+import dev.mqttdq.ingress.direct.ListenerSources;
 import java.util.List;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.integration.dsl.IntegrationFlow;
@@ -21,6 +22,7 @@ import org.springframework.stereotype.Component;
 public class Flows extends IntegrationGraphServer implements InboundFlow.Registry {
 
     private final IntegrationFlowContext context;
+    private final ListenerSources listenerSources = new ListenerSources();
     /** Part of each ID, because an ID whose registration has failed cannot be reused. */
     private long generation;
 
@@ -94,5 +96,10 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
     /** Delays all changes during a task. Flows are beans, which must not be added while Spring creates the others. */
     public synchronized void whileUnchanged(Runnable task) {
         task.run();
+    }
+
+    @Override
+    public ListenerSources listenerSources() {
+        return listenerSources;
     }
 }

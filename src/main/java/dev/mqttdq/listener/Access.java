@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.message.FilterLevels;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +25,7 @@ final class Access {
     private final List<Entry> rules;
 
     /**
-     * @param ofInstances the password of peers, which may consume all queues because they apply the rules to their own clients
+     * @param ofInstances the password of peers, which may consume and publish because they apply the rules to their own clients
      */
     Access(Listener settings, Secret ofInstances) {
         this.settings = settings;
@@ -69,7 +70,7 @@ final class Access {
         return allows(client, false, filter);
     }
 
-    /** Whether the client may publish to this topic at the local broker. */
+    /** Whether the client may publish to this topic. */
     boolean allowsPublishing(ClientName client, String topic) {
         return allows(client, true, topic);
     }
@@ -81,7 +82,9 @@ final class Access {
 
     private boolean allows(ClientName client, boolean publish, String filter) {
         if (client.isInstance()) {
-            return !publish && MessageQueueSettings.isOfListener(filter);
+            return publish
+                    ? Destination.ofUsername(client.username()) != null
+                    : MessageQueueSettings.isOfListener(filter);
         }
         FilterLevels asked = new FilterLevels(filter);
         for (Entry entry : rules) {

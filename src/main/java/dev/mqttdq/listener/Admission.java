@@ -3,10 +3,11 @@ package dev.mqttdq.listener;
 import dev.mqttdq.login.PasswordAuthenticator;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import java.net.InetSocketAddress;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -23,7 +24,7 @@ final class Admission {
     private final ListenerReports reports;
 
     /** The source network of each unauthenticated connection, oldest first. */
-    private final Map<SocketChannel, String> strangers = new LinkedHashMap<>();
+    private final Map<Channel, String> strangers = new LinkedHashMap<>();
 
     private final ChannelGroup all = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final ChannelGroup anonymous = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
@@ -32,13 +33,13 @@ final class Admission {
         this.limits = limits;
         this.reports = reports;
         Gauge.builder("mqtt_dq_listener_connections", all, ChannelGroup::size)
-                .description("Consumer connections, including unauthenticated ones")
+                .description("Client connections, including unauthenticated ones")
                 .register(meters);
     }
 
     /** Whether a new connection is accepted. It counts until it is closed, and as unauthenticated until {@link #isNoStranger}. */
-    boolean admit(SocketChannel channel) {
-        SocketChannel oldest = null;
+    boolean admit(Channel channel) {
+        Channel oldest = null;
         synchronized (this) {
             boolean full = all.size() >= limits.connections();
             if (full && strangers.isEmpty()) {
@@ -50,8 +51,9 @@ final class Admission {
             }
             strangers.put(
                     channel,
-                    PasswordAuthenticator.network(
-                            channel.remoteAddress().getAddress().getHostAddress()));
+                    PasswordAuthenticator.network(((InetSocketAddress) channel.remoteAddress())
+                            .getAddress()
+                            .getHostAddress()));
             all.add(channel);
         }
         if (oldest != null) {
@@ -61,7 +63,7 @@ final class Admission {
         return true;
     }
 
-    private SocketChannel oldestOfWhoHasMost() {
+    private Channel oldestOfWhoHasMost() {
         Map<String, Integer> counts = new HashMap<>();
         strangers.values().forEach(network -> counts.merge(network, 1, Integer::sum));
         int most = Collections.max(counts.values());
@@ -73,12 +75,12 @@ final class Admission {
     }
 
     /** Records that an accepted connection has authenticated, or has closed without doing so. */
-    synchronized void isNoStranger(SocketChannel channel) {
+    synchronized void isNoStranger(Channel channel) {
         strangers.remove(channel);
     }
 
     /** Whether an anonymous client is accepted. It counts until its connection is closed. */
-    synchronized boolean admitAnonymous(SocketChannel channel) {
+    synchronized boolean admitAnonymous(Channel channel) {
         return anonymous.size() < limits.anonymous() && anonymous.add(channel);
     }
 }

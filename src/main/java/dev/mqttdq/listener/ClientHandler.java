@@ -1,17 +1,12 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.value.Secret;
-import dev.mqttdq.listener.QueueSubscription.Options;
-import dev.mqttdq.message.Qos;
+import dev.mqttdq.listener.transport.PacketCheck;
+import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.mqtt.connection.Packets;
-import dev.mqttdq.mqtt.packet.InboundPublish;
-import dev.mqttdq.mqtt.packet.OutboundPublish;
-import dev.mqttdq.mqtt.packet.RemoteException;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.handler.codec.TooLongFrameException;
-import io.netty.handler.codec.mqtt.MqttFixedHeader;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
 import io.netty.handler.codec.mqtt.MqttMessageIdVariableHeader;
@@ -19,7 +14,6 @@ import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttPubReplyMessageVariableHeader;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
-import io.netty.handler.codec.mqtt.MqttQoS;
 import io.netty.handler.codec.mqtt.MqttReasonCodeAndPropertiesVariableHeader;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.PubAck;
@@ -28,21 +22,20 @@ import io.netty.handler.codec.mqtt.MqttTopicSubscription;
 import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
 import io.netty.handler.timeout.IdleState;
 import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.util.NetUtil;
+import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles an authenticated client until its connection closes. Confined to the connection's event loop, except that {@link #recheck} and
- * {@link #dismiss} may be called from any thread. When the connection closes, for any reason, all its subscriptions end immediately.
+ * Handles an authenticated client until its connection closes. Confined to the listener's thread.
+ * When the connection closes, for any reason, all its subscriptions end immediately.
  *
  * <p>Memory per client is bounded: messages by its window, and unread responses by {@link Limits#unreadAnswers}.
  */
@@ -58,66 +51,78 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     private final ListenerContext context;
     private final DeliveryWindow window;
     private final ClientSubscriptions subscriptions;
-    private final @Nullable Map<String, Options> session;
-    private final @Nullable OutboundPublish will;
+    private final ClientPublishes publishes;
+    private final Session session;
     private final Duration willDelay;
-    private volatile Duration sessionExpiry;
-    private volatile Map<String, Options> subscribed = Map.of();
+    private final Instant since;
+    private final MessageRate published = new MessageRate();
+    private final MessageRate consumed = new MessageRate();
+    private Duration sessionExpiry;
     private int unreadAnswers;
-    /** Messages that the local broker has not acknowledged yet. */
-    private int publishing;
-
-    /** The packet IDs of QoS 2 messages that await the client's PUBREL. */
-    private final Set<Integer> received = new HashSet<>();
-
     private boolean over;
 
-    /**
-     * @param session the subscriptions to resume; null for a new session
-     */
     ClientHandler(
             Channel channel,
-            ClientName name,
+            Session session,
             @Nullable Secret hash,
             ConnectRequest request,
-            @Nullable Map<String, Options> session,
+            PacketFramer framer,
             ListenerContext context) {
-        this.session = session;
-        will = request.will();
-        willDelay = request.willDelay();
-        sessionExpiry = request.sessionExpiry(context.access().get().maxSessionExpiry());
         this.channel = channel;
-        this.name = name;
+        this.session = session;
         this.hash = hash;
         this.context = context;
+        name = session.name();
+        since = context.clock().instant();
+        willDelay = request.willDelay();
+        sessionExpiry = request.sessionExpiry(context.access().get().maxSessionExpiry());
         mqtt5 = request.mqtt5();
-        window = new DeliveryWindow(channel, name, request, context);
-        subscriptions = new ClientSubscriptions(name, request, window, context);
+        window = new DeliveryWindow(channel, request, session, context);
+        subscriptions = new ClientSubscriptions(session, request, window, context);
+        publishes = new ClientPublishes(this, session, framer, request, context);
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         log.debug("Queue listener: {} connected from {}", name, channel.remoteAddress());
-        ClientHandler old = context.clients().put(name, this);
-        if (old != null) {
-            // MQTT 5.0 section 3.1.4
-            old.dismiss(Disconnect.SESSION_TAKEN_OVER);
-        }
+        session.connected(this);
         if (name.username() != null) {
             context.logins().connected(name.username());
         }
         // A change since the password check is either active by now, or will find this client in the list.
         checkAccess();
-        if (session != null && !over) {
-            subscriptions.restore(session);
-            subscribed = subscriptions.kept();
+        if (!over) {
+            subscriptions.restore();
+            session.subscribed(subscriptions.kept());
         }
     }
 
-    /** The session that a new connection resumes if it takes over from this one; null if there is none. */
-    @Nullable
-    Map<String, Options> session() {
-        return sessionExpiry.isZero() ? null : subscribed;
+    ClientPublishes publishes() {
+        return publishes;
+    }
+
+    ListenerView.Connection view() {
+        long now = context.loop().nanoTime();
+        return new ListenerView.Connection(
+                name.clientId(),
+                name.username(),
+                NetUtil.toSocketAddressString((InetSocketAddress) channel.remoteAddress()),
+                since,
+                published.total(),
+                published.perSecond(now),
+                consumed.total(),
+                consumed.perSecond(now),
+                session.publishes().unstored(),
+                publishes.isPaused(),
+                List.copyOf(session.subscriptions().keySet()),
+                session.lastRefusal());
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        if (!over) {
+            session.publishes().flush();
+        }
     }
 
     @Override
@@ -129,9 +134,9 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         if (unreadable == null) {
             handle(message);
         } else if (unreadable instanceof PacketCheck.Refused refused) {
+            session.refused(null, String.valueOf(refused.getMessage()));
             violated(refused.reason(), String.valueOf(refused.getMessage()));
-        } else if (unreadable instanceof TooLongFrameException) {
-            violated(Disconnect.PACKET_TOO_LARGE, "packet too large");
+
         } else {
             violated(Disconnect.MALFORMED_PACKET, "malformed packet");
         }
@@ -144,19 +149,13 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
             case PINGREQ -> answer(MqttMessage.PINGRESP);
             case SUBSCRIBE -> subscribe((MqttSubscribeMessage) message);
             case UNSUBSCRIBE -> unsubscribe((MqttUnsubscribeMessage) message);
-            case PUBLISH -> publish((MqttPublishMessage) message);
-            case PUBREL -> released(id(message));
+            case PUBLISH -> {
+                published.count(context.loop().nanoTime());
+                publishes.received(Packets.inbound((MqttPublishMessage) message));
+            }
+            case PUBREL -> publishes.released(id(message));
             case DISCONNECT -> disconnected(message);
             default -> violated(Disconnect.PROTOCOL_ERROR, "unexpected " + type);
-        }
-    }
-
-    /** Handles PUBREL, the second half of the QoS 2 flow. In a resumed session, an earlier connection may have sent the PUBREC. */
-    private void released(int packetId) {
-        if (received.remove(packetId) || session != null) {
-            answer(reply(MqttMessageType.PUBCOMP, packetId, PubAck.SUCCESS));
-        } else {
-            violated(Disconnect.PROTOCOL_ERROR, "unexpected PUBREL");
         }
     }
 
@@ -164,11 +163,11 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         return ((MqttMessageIdVariableHeader) message.variableHeader()).messageId();
     }
 
-    /** Handles DISCONNECT, which discards the will unless the reason code is 4 (MQTT 5.0 section 3.14). */
+    /** Handles DISCONNECT, which discards the will only if the reason code is 0 (MQTT 5.0 section 3.14.4). */
     private void disconnected(MqttMessage message) {
         boolean withWill = false;
         if (message.variableHeader() instanceof MqttReasonCodeAndPropertiesVariableHeader header) {
-            withWill = header.reasonCode() == Disconnect.DISCONNECT_WITH_WILL_MESSAGE.byteValue();
+            withWill = header.reasonCode() != Disconnect.NORMAL_DISCONNECT.byteValue();
             if (header.properties().getProperty(MqttProperties.SESSION_EXPIRY_INTERVAL)
                     instanceof MqttProperties.IntegerProperty expiry) {
                 if (sessionExpiry.isZero() && expiry.value() != 0) {
@@ -185,8 +184,9 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
 
     private void acknowledged(MqttPubReplyMessageVariableHeader header) {
         byte code = header.reasonCode();
-        boolean consumed = code == PubAck.SUCCESS.byteValue() || code == PubAck.NO_MATCHING_SUBSCRIBERS.byteValue();
-        window.acknowledged(header.messageId(), consumed);
+        consumed.count(context.loop().nanoTime());
+        boolean accepted = code == PubAck.SUCCESS.byteValue() || code == PubAck.NO_MATCHING_SUBSCRIBERS.byteValue();
+        window.acknowledged(header.messageId(), accepted);
     }
 
     private void subscribe(MqttSubscribeMessage message) {
@@ -216,7 +216,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
             answer(suback);
         }
         if (!over) {
-            subscribed = subscriptions.kept();
+            session.subscribed(subscriptions.kept());
             subscriptions.attachNew();
         }
     }
@@ -227,100 +227,38 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
             violated(Disconnect.PROTOCOL_ERROR, "UNSUBSCRIBE without topics");
         } else {
             answer(subscriptions.unsubscribe(message.variableHeader().messageId(), topics));
-            subscribed = subscriptions.kept();
-        }
-    }
-
-    /** Forwards a message to the local broker, and acknowledges it once the broker has. Reading pauses while too many are in flight. */
-    private void publish(MqttPublishMessage message) {
-        InboundPublish publish = Packets.inbound(message);
-        if (!context.access().get().allowsPublishing(name, publish.topic())) {
-            refuse(publish);
-            return;
-        }
-        publishing++;
-        channel.config().setAutoRead(publishing < context.limits().window());
-        context.publisher()
-                .publish(
-                        new OutboundPublish(
-                                publish.topic(),
-                                publish.payload(),
-                                publish.qos(),
-                                publish.retain(),
-                                publish.properties()),
-                        refusal -> channel.eventLoop().execute(() -> published(publish, refusal)));
-    }
-
-    private void published(InboundPublish publish, @Nullable RemoteException refusal) {
-        publishing--;
-        channel.config().setAutoRead(publishing < context.limits().window());
-        if (over || publish.qos() == Qos.AT_MOST_ONCE) {
-            return;
-        }
-        if (refusal != null && !mqtt5) {
-            violated(
-                    Disconnect.UNSPECIFIED_ERROR,
-                    "the local broker did not accept its message: " + refusal.getMessage());
-            return;
-        }
-        if (publish.qos() == Qos.EXACTLY_ONCE && refusal == null) {
-            received.add(publish.packetId());
-        }
-        answer(publish, refusal == null ? PubAck.SUCCESS : PubAck.UNSPECIFIED_ERROR);
-    }
-
-    private void answer(InboundPublish publish, PubAck code) {
-        MqttMessageType type = publish.qos() == Qos.EXACTLY_ONCE ? MqttMessageType.PUBREC : MqttMessageType.PUBACK;
-        answer(reply(type, publish.packetId(), code));
-    }
-
-    private static MqttMessage reply(MqttMessageType type, int packetId, PubAck code) {
-        return new MqttMessage(
-                new MqttFixedHeader(type, false, MqttQoS.AT_MOST_ONCE, false, 0),
-                new MqttPubReplyMessageVariableHeader(packetId, code.byteValue(), MqttProperties.NO_PROPERTIES));
-    }
-
-    /** Rejects a publish: with a reason code in MQTT 5, and silently at QoS 0. MQTT 3.1.1 section 3.3.5 can only close the connection. */
-    private void refuse(InboundPublish publish) {
-        if (!mqtt5) {
-            violated(Disconnect.NOT_AUTHORIZED, "PUBLISH denied by the ACL rules");
-        } else if (publish.qos() != Qos.AT_MOST_ONCE) {
-            answer(publish, PubAck.NOT_AUTHORIZED);
+            session.subscribed(subscriptions.kept());
         }
     }
 
     private void answer(MqttMessage message) {
-        unreadAnswers++;
+        respond(message, 1);
+    }
+
+    /** @param responses how many it counts as while the client has not read it */
+    void respond(Object packets, int responses) {
+        unreadAnswers += responses;
         if (unreadAnswers > context.limits().unreadAnswers()) {
             violated(Disconnect.QUOTA_EXCEEDED, "too many unread responses");
             return;
         }
-        channel.writeAndFlush(message).addListener(written -> unreadAnswers--);
+        channel.writeAndFlush(packets).addListener(written -> unreadAnswers -= responses);
     }
 
     /** Closes the connection if the client is no longer authorized after a change of users or rules. */
-    void recheck() {
-        channel.eventLoop().execute(this::checkAccess);
-    }
-
-    private void checkAccess() {
+    void checkAccess() {
         Access access = context.access().get();
         if (!over && !(access.stillAdmits(name, hash) && subscriptions.areAllowed(access))) {
             disconnect(Disconnect.NOT_AUTHORIZED);
         }
     }
 
-    /** Closes the connection for a server-side reason. */
-    void dismiss(Disconnect reason) {
-        channel.eventLoop().execute(() -> disconnect(reason));
-    }
-
-    private void violated(Disconnect reason, String what) {
+    void violated(Disconnect reason, String what) {
         context.reports().violation(name, what);
         disconnect(reason);
     }
 
-    private void disconnect(Disconnect reason) {
+    void disconnect(Disconnect reason) {
         if (over) {
             return;
         }
@@ -344,28 +282,15 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     private void end(boolean withWill) {
         if (!over) {
             over = true;
-            if (context.clients().remove(name, this)) {
-                context.sessions().keep(name, subscriptions.kept(), sessionExpiry);
+            if (!withWill) {
+                session.discardWill();
             }
-            if (withWill && will != null && context.access().get().allowsPublishing(name, will.topic())) {
-                // A reconnect in time cancels the will, and the end of the session shortens its delay (3.1.3.2.2).
-                Duration delay = willDelay.compareTo(sessionExpiry) < 0 ? willDelay : sessionExpiry;
-                channel.eventLoop().schedule(() -> publish(will, delay), delay.toMillis(), TimeUnit.MILLISECONDS);
-            }
+            publishes.close();
+            session.disconnected(sessionExpiry, willDelay, window.close());
             if (name.username() != null) {
                 context.logins().disconnected(name.username());
             }
             subscriptions.endAll();
-        }
-    }
-
-    private void publish(OutboundPublish last, Duration delay) {
-        if (delay.isZero() || !context.clients().containsKey(name)) {
-            context.publisher().publish(last, refusal -> {
-                if (refusal != null) {
-                    log.warn("Queue listener: cannot publish the will of {}: {}", name, refusal.getMessage());
-                }
-            });
         }
     }
 
@@ -380,7 +305,9 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof IdleStateEvent silence) {
             if (silence.state() == IdleState.READER_IDLE) {
-                disconnect(Disconnect.KEEP_ALIVE_TIMEOUT);
+                if (!publishes.explainsSilence()) {
+                    disconnect(Disconnect.KEEP_ALIVE_TIMEOUT);
+                }
             } else if (channel.bytesBeforeUnwritable() < context.limits().unsentBytes()) {
                 // It would hold messages that other consumers could process.
                 violated(Disconnect.QUOTA_EXCEEDED, "write timeout: the client stopped reading");

@@ -30,6 +30,7 @@ final class ClientSubscriptions {
     /** The size of a SUBACK without its codes and reason string. The reason is omitted if it exceeds the client's packet size limit. */
     private static final int SUBACK_BYTES = 16;
 
+    private final Session session;
     private final ClientName client;
     private final boolean mqtt5;
     private final long mostReasonBytes;
@@ -37,8 +38,9 @@ final class ClientSubscriptions {
     private final ListenerContext context;
     private final Map<String, QueueSubscription> subscriptions = new LinkedHashMap<>();
 
-    ClientSubscriptions(ClientName client, ConnectRequest connect, DeliveryWindow window, ListenerContext context) {
-        this.client = client;
+    ClientSubscriptions(Session session, ConnectRequest connect, DeliveryWindow window, ListenerContext context) {
+        this.session = session;
+        client = session.name();
         this.window = window;
         this.context = context;
         mqtt5 = connect.mqtt5();
@@ -61,8 +63,8 @@ final class ClientSubscriptions {
     }
 
     /**
-     * Grants the allowed subscriptions. Call {@link #makeMissing} next, and {@link #attachNew} once the SUBACK is sent. The requested QoS,
-     * No Local and Retain Handling are ignored.
+     * Grants the allowed subscriptions. Call {@link #makeMissing} next, and {@link #attachNew} once the SUBACK is sent. The requested QoS
+     * and Retain Handling are ignored.
      *
      * @param identifier the Subscription Identifier; 0 if there is none
      * @return the SUBACK, with the reason for the first rejection if the client requested problem information
@@ -72,11 +74,16 @@ final class ClientSubscriptions {
         String reason = null;
         for (MqttTopicSubscription asked : topics) {
             String topic = asked.topicFilter();
-            Rejection rejection =
-                    subscribe(topic, new Options(identifier, asked.option().isRetainAsPublished()));
+            Rejection rejection = subscribe(
+                    topic,
+                    new Options(
+                            identifier,
+                            asked.option().isRetainAsPublished(),
+                            asked.option().isNoLocal()));
             SubAck code = SubAck.GRANTED_QOS_1;
             if (rejection != null) {
                 context.reports().refusedSubscription(client, topic, rejection.reason);
+                session.refused(topic, rejection.reason);
                 reason = reason == null ? rejection.reason : reason;
                 // MQTT 3.1.1 has only one failure code (section 3.9.3).
                 code = mqtt5 ? rejection.code : SubAck.UNSPECIFIED_ERROR;
@@ -135,8 +142,8 @@ final class ClientSubscriptions {
     }
 
     /** Restores the subscriptions of a session that the rules still allow. */
-    void restore(Map<String, Options> session) {
-        session.forEach(this::subscribe);
+    void restore() {
+        session.subscriptions().forEach(this::subscribe);
         attachNew();
     }
 

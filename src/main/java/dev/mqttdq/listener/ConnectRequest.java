@@ -1,7 +1,7 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.PublishProperties;
 import io.netty.handler.codec.mqtt.MqttConnectMessage;
 import io.netty.handler.codec.mqtt.MqttConnectPayload;
@@ -11,6 +11,7 @@ import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
 import io.netty.handler.codec.mqtt.MqttVersion;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -75,14 +76,18 @@ final class ConnectRequest {
 
     /** The will message, published if the connection closes without DISCONNECT; null if there is none. */
     @Nullable
-    OutboundPublish will() {
+    InboundPublish will() {
         return header.isWillFlag()
-                ? new OutboundPublish(
+                ? new InboundPublish(
+                        0,
                         payload.willTopic(),
                         payload.willMessageInBytes(),
                         Qos.of(header.willQos()),
                         header.isWillRetain(),
-                        PublishProperties.decode(payload.willProperties()))
+                        false,
+                        PublishProperties.decode(payload.willProperties()),
+                        List.of(),
+                        null)
                 : null;
     }
 
@@ -97,6 +102,13 @@ final class ConnectRequest {
     Optional<Refusal> problem(Limits limits, boolean retains) {
         if (maximumPacketSize() == 0 || number(MqttProperties.RECEIVE_MAXIMUM, 1) == 0) {
             return Optional.of(Refusal.PROTOCOL_ERROR);
+        }
+        // Only MQTT 3.1 gets this far with an invalid will.
+        if (header.isWillFlag()
+                && (header.willQos() > 2
+                        || payload.willTopic() == null
+                        || !payload.willTopic().matches("[^#+\\x00]+"))) {
+            return Optional.of(Refusal.MALFORMED);
         }
         // Enhanced authentication (section 4.12) is not supported.
         if (header.properties().getProperty(MqttProperties.AUTHENTICATION_METHOD) != null) {

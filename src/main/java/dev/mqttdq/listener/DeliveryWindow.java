@@ -11,7 +11,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Flow control for one client across all its subscriptions: limits unacknowledged messages to its Receive Maximum, unsent bytes to what its
@@ -35,11 +37,18 @@ final class DeliveryWindow {
     private final Runnable wakeSoon;
     private final int window;
 
-    /** The acknowledgement callbacks of in-flight messages, by packet identifier; guarded by this. */
-    private final Map<Integer, Consumer<Boolean>> inflight = new HashMap<>();
+    private final PacketIds packetIds;
 
-    /** The last packet identifier; guarded by this. */
-    private int last;
+    private record InFlight(@Nullable String messageId, Consumer<Boolean> answer) {}
+
+    /** By packet ID; guarded by this. */
+    private final Map<Integer, InFlight> inflight = new LinkedHashMap<>();
+
+    /** The packet IDs that the session's last connection left unacknowledged, by message ID; guarded by this. */
+    private final Map<String, Integer> resumable;
+
+    /** Guarded by this. */
+    private boolean closed;
 
     /** Guarded by this. */
     private final Map<QueueSubscription, Runnable> waiting = new LinkedHashMap<>();
@@ -47,9 +56,11 @@ final class DeliveryWindow {
     /** The number of messages not yet written to the socket; guarded by this. */
     private int unwritten;
 
-    DeliveryWindow(Channel channel, ClientName client, ConnectRequest request, ListenerContext context) {
+    DeliveryWindow(Channel channel, ConnectRequest request, Session session, ListenerContext context) {
         this.channel = channel;
-        this.client = client;
+        client = session.name();
+        packetIds = session.packetIds();
+        resumable = new HashMap<>(session.unacknowledged());
         maximumPacketSize = request.maximumPacketSize();
         unsent = context.unsent();
         reports = context.reports();
@@ -75,9 +86,20 @@ final class DeliveryWindow {
             return Answer.TOO_LARGE;
         }
         int bytes = delivery.message().weight();
+        String messageId = QueueSubscription.messageId(delivery);
+        Integer earlierId;
         int packetId;
         synchronized (this) {
-            if (inflight.size() >= window || !channel.isWritable() || !unsent.take(bytes, unwritten == 0, wakeSoon)) {
+            // MQTT 5.0 section 4.4: a resumed session gets the message again with its packet ID, and with DUP.
+            earlierId = resumable.get(messageId);
+            if (closed || inflight.size() >= window) {
+                packetId = 0;
+            } else if (earlierId != null && !inflight.containsKey(earlierId)) {
+                packetId = earlierId;
+            } else {
+                packetId = packetIds.next(inflight::containsKey);
+            }
+            if (packetId == 0 || !channel.isWritable() || !unsent.take(bytes, unwritten == 0, wakeSoon)) {
                 // Several instances may have messages for this subscription.
                 waiting.merge(subscription, roomAgain, (one, other) -> () -> {
                     one.run();
@@ -86,13 +108,11 @@ final class DeliveryWindow {
                 return Answer.NO_ROOM;
             }
             unwritten++;
-            do {
-                last = last % LARGEST + 1;
-            } while (inflight.containsKey(last));
-            packetId = last;
-            inflight.put(packetId, delivery.answer());
+            resumable.remove(messageId);
+            inflight.put(packetId, new InFlight(messageId, delivery.answer()));
         }
-        ChannelFuture written = channel.writeAndFlush(QueueSubscription.packet(publish, packetId, options));
+        ChannelFuture written = channel.writeAndFlush(
+                QueueSubscription.packet(publish, packetId, options, Objects.equals(earlierId, packetId)));
         written.addListener(done -> {
             unsent.release(bytes);
             written();
@@ -119,12 +139,16 @@ final class DeliveryWindow {
 
     /** Handles a PUBACK; an unknown packet identifier is ignored. */
     void acknowledged(int packetId, boolean consumed) {
-        Consumer<Boolean> answer;
+        InFlight message;
         synchronized (this) {
-            answer = inflight.remove(packetId);
+            message = inflight.remove(packetId);
+            if (message == null) {
+                // For the client that exchange is over, so a redelivery is a new one.
+                resumable.values().remove(packetId);
+            }
         }
-        if (answer != null) {
-            answer.accept(consumed);
+        if (message != null) {
+            message.answer.accept(consumed);
             wake();
         }
     }
@@ -142,5 +166,18 @@ final class DeliveryWindow {
     /** Removes an ended subscription from the wait list. */
     synchronized void forget(QueueSubscription subscription) {
         waiting.remove(subscription);
+    }
+
+    /** Sends nothing more. Returns the packet IDs of the unacknowledged messages, by message ID. */
+    synchronized Map<String, Integer> close() {
+        closed = true;
+        packetIds.retire(inflight.keySet());
+        Map<String, Integer> unacknowledged = new HashMap<>();
+        inflight.forEach((packetId, message) -> {
+            if (message.messageId != null) {
+                unacknowledged.put(message.messageId, packetId);
+            }
+        });
+        return unacknowledged;
     }
 }

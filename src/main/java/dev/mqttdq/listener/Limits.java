@@ -11,14 +11,14 @@ import java.time.Duration;
  * @param anonymous maximum anonymous connections; with the unauthenticated ones, they leave a share for known users
  * @param connectDeadline timeout from the TCP connection to the end of authentication, including TLS
  * @param keepAlive maximum keep-alive of an MQTT 5 client, even if it requests none
- * @param packetBytes maximum size of a received packet, in bytes
+ * @param packetBytes maximum size of a received packet, in bytes, except for an authenticated client's PUBLISH
  * @param clientIdLength maximum length of a client ID, in characters
  * @param subscriptions maximum subscriptions per client
- * @param window messages that a client has published and that are not stored yet; reading pauses at this number
+ * @param window the Receive Maximum, and the number of a session's QoS 2 messages whose repeats are recognized
  * @param unreadAnswers maximum responses that a client has not read; beyond it, its connection is closed
  * @param unsentBytes maximum bytes buffered for one client's socket; sending pauses above it
  * @param allUnsentBytes the same for all clients together, except for one message of {@link UnsentBytes#SMALL} bytes each
- * @param stalled write timeout: how long a client may read none of its buffered bytes
+ * @param stalled how long a client may read nothing, pause in a large packet, or wait for a bridge or queue to run
  * @param refusalDelay delay before a failed authentication is reported
  * @param farewell timeout from the last packet until the socket is closed, whether or not the client has read it
  */
@@ -41,17 +41,17 @@ public record Limits(
 
     private static final int KIB = 1024;
 
-    /** At most about 400 MB in total, and only under attack: 10,000 incomplete packets plus the unsent bytes. */
+    /** At most about 450 MB in total, and only under attack: 12,000 incomplete packets plus the unsent bytes. */
     public static final Limits DEFAULT = new Limits(
-            10_000,
+            12_000,
             1000,
-            8000,
+            10_000,
             Duration.ofSeconds(10),
             Duration.ofMinutes(10),
             16 * KIB,
             256,
             100,
-            100,
+            1024,
             1000,
             256 * KIB,
             64L * KIB * KIB,

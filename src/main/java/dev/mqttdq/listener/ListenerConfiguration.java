@@ -1,12 +1,15 @@
 package dev.mqttdq.listener;
 
-import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationService;
-import dev.mqttdq.config.settings.BrokerSettings;
-import dev.mqttdq.mqtt.ConnectionSettings;
+import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.listener.publish.ConfiguredRouting;
+import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
+import dev.mqttdq.queues.placement.Instances;
+import dev.mqttdq.queues.registry.QueueRegistry;
+import dev.mqttdq.store.catalog.Catalog;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.LongSupplier;
 import org.springframework.boot.ssl.SslBundles;
@@ -24,25 +27,27 @@ class ListenerConfiguration {
             SslBundles bundles,
             MeterRegistry meters,
             LongSupplier nanoTime,
-            Network network) {
+            Network network,
+            QueueRegistry registry,
+            Instances instances,
+            Flows flows,
+            Catalog catalog) {
+        Routing routing = new ConfiguredRouting(
+                configurations::current, registry, flows.listenerSources(), instances, network, nanoTime);
         QueueListener listener = new QueueListener(
                 subscriptions,
                 () -> configurations.current().queues().listener(),
-                queues::isOn,
+                () -> queues.isOn()
+                        || !configurations.current().listenerBridges().isEmpty(),
                 new QueueListener.Environment(
-                        bundles, meters, nanoTime, network, () -> session(configurations.current()), Limits.DEFAULT));
+                        bundles,
+                        meters,
+                        nanoTime,
+                        routing,
+                        () -> PacketIds.nextRange(catalog, network.random()),
+                        Limits.DEFAULT));
         configurations.addListener((before, after, diff) -> listener.refresh());
         queues.whenChanged(listener::refresh);
         return listener;
-    }
-
-    /** The connection settings for forwarding what consumers publish. The connection receives no messages. */
-    private static ConnectionSettings session(Configuration configuration) {
-        BrokerSettings local = configuration.local();
-        return ConnectionSettings.ofPublisher(
-                local,
-                local.protoVer(),
-                local.clientidPrefix() + "queue-listener-" + configuration.nodeName(),
-                local.keepalive());
     }
 }

@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
 import io.micrometer.core.instrument.Counter;
@@ -7,7 +8,11 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.handler.codec.DecoderException;
 import java.io.IOException;
 import java.net.SocketAddress;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -28,6 +33,9 @@ final class ListenerReports {
     private final Counter refusedLogins;
     private final Counter refusedSubscriptions;
     private final Counter violations;
+    private final Counter resendRequests;
+    private final Map<Outcome, Counter> refusedPublishes = new EnumMap<>(Outcome.class);
+    private volatile ListenerView.@Nullable LastRefusal lastRefusal;
 
     /** The warnings, by message format. */
     private final Map<String, RepeatedWarning> warnings = new ConcurrentHashMap<>();
@@ -38,6 +46,16 @@ final class ListenerReports {
         refusedLogins = counter(meters, "refused_logins", "Rejected CONNECT packets");
         refusedSubscriptions = counter(meters, "refused_subscriptions", "Rejected subscriptions");
         violations = counter(meters, "violations", "Connections closed for protocol violations");
+        resendRequests =
+                counter(meters, "resend_requests", "Connections closed because their messages could not be stored");
+        for (Outcome outcome : List.of(Outcome.DENIED, Outcome.UNROUTED, Outcome.REJECTED, Outcome.FAILED)) {
+            refusedPublishes.put(
+                    outcome,
+                    Counter.builder("mqtt_dq_listener_refused_publishes")
+                            .description("Published messages and wills that were not stored")
+                            .tag("reason", outcome.name().toLowerCase(Locale.ROOT))
+                            .register(meters));
+        }
     }
 
     private static Counter counter(MeterRegistry meters, String name, String description) {
@@ -77,6 +95,39 @@ final class ListenerReports {
     void refusedSubscription(ClientName client, String topic, String reason) {
         refusedSubscriptions.increment();
         warn("%s cannot subscribe to %s: %s", client, topic, reason);
+    }
+
+    /** Returns the reason in words. */
+    String refusedPublish(ClientName client, String topic, Outcome outcome) {
+        String reason = switch (outcome) {
+            case DENIED -> "denied by the listener's ACL rules";
+            case UNROUTED -> "no bridge or queue takes this topic, and there is no local broker";
+            case REJECTED -> "the local broker rejected it, or it has no key or is too large for its queue";
+            case FAILED -> "its destination was not available, and a will or QoS 0 message is not sent again";
+            case PENDING, ACCEPTED -> throw new IllegalArgumentException(outcome.name());
+        };
+        Objects.requireNonNull(refusedPublishes.get(outcome)).increment();
+        warn("refused a message of %s for %s: " + reason, client, topic);
+        return reason;
+    }
+
+    long refusedPublishes() {
+        return refusedPublishes.values().stream()
+                .mapToLong(counter -> (long) counter.count())
+                .sum();
+    }
+
+    void remember(ListenerView.LastRefusal refusal) {
+        lastRefusal = refusal;
+    }
+
+    ListenerView.@Nullable LastRefusal lastRefusal() {
+        return lastRefusal;
+    }
+
+    void resendRequested(ClientName client, String cause) {
+        resendRequests.increment();
+        warn("disconnected %s, so that it sends its unacknowledged messages again: %s", client, cause);
     }
 
     /** @param client a name or an address */

@@ -1,6 +1,9 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.listener.transport.FrameSplitter;
+import dev.mqttdq.listener.transport.PacketFramer;
+import dev.mqttdq.listener.transport.TlsEngines;
 import dev.mqttdq.mqtt.transport.WebSocketFrames;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -10,12 +13,10 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.ChannelMatchers;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.http.HttpObjectAggregator;
@@ -25,49 +26,41 @@ import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolHandler;
 import io.netty.handler.codec.mqtt.MqttDecoder;
 import io.netty.handler.codec.mqtt.MqttEncoder;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
-import io.netty.handler.flow.FlowControlHandler;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A listening port and all its connections. The pipeline of each connection:
  *
  * <pre>
- * socket ─ [TLS] ─ flush consolidation ─ MQTT codec ─ [keep-alive] ─ flow control ─ login, then client
+ * socket ─ [TLS] ─ [WebSocket] ─ flush consolidation ─ framer ─ MQTT codec ─ [keep-alive] ─ login, then client
  * </pre>
  */
 final class ListenerSocket {
-
-    /** The keep-alive handler is inserted before this one, once the keep-alive is known. */
-    static final String FLOW = "flow";
 
     private static final int BACKLOG = 1024;
     private static final int READ_BYTES = 4096;
     private static final int FLUSHES_TOGETHER = 64;
 
-    /** The quiet period in which a queue may finish a send that began before its client was closed. No caller waits for it. */
-    private static final int QUIET_SECONDS = 2;
-
     private final Listener settings;
     private final ListenerContext context;
     private final @Nullable TlsEngines tls;
-    private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
-            2, new DefaultThreadFactory("queue-listener-io", true), NioIoHandler.newFactory());
+    private final EventLoopGroup loops;
     private final Channel server;
 
     /** Includes the server sockets. Once closed, it also closes connections that were being accepted at that moment. */
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
     /** Binds the ports before it returns. Uses no TLS if {@code tls} is null. */
-    ListenerSocket(Listener settings, @Nullable TlsEngines tls, ListenerContext context) throws IOException {
+    ListenerSocket(Listener settings, @Nullable TlsEngines tls, ListenerContext context, EventLoopGroup loops)
+            throws IOException {
+        this.loops = loops;
         this.settings = settings;
         this.context = context;
         this.tls = tls;
@@ -88,19 +81,20 @@ final class ListenerSocket {
                 // The only way to detect a dead client that has no MQTT keep-alive.
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(most / 2, most))
-                // Clients send little, and an incomplete packet retains its whole read buffer.
+                // A paused connection or an incomplete packet retains its whole read buffer.
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator(64, 1024, READ_BYTES))
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        accepted(channel, webSocket);
+                        connections.add(channel);
+                        accept(channel, tls, webSocket, context);
                     }
                 })
                 .bind(address == null ? new InetSocketAddress(port) : new InetSocketAddress(address, port))
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            // This also closes the other port.
-            endLoops();
+            // Closes the other port.
+            connections.close().awaitUninterruptibly();
             throw new IOException(bound.cause());
         }
         connections.add(bound.channel());
@@ -108,7 +102,7 @@ final class ListenerSocket {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
-    private void accepted(SocketChannel channel, boolean webSocket) {
+    static void accept(Channel channel, @Nullable TlsEngines tls, boolean webSocket, ListenerContext context) {
         if (channel.remoteAddress() == null) {
             // The client disconnected before the channel was initialized.
             channel.close();
@@ -119,8 +113,8 @@ final class ListenerSocket {
             channel.close();
             return;
         }
-        connections.add(channel);
-        ChannelPipeline pipeline = channel.pipeline();
+        PacketFramer framer = new PacketFramer(context.limits().packetBytes());
+        ChannelPipeline pipeline = channel.pipeline().addLast(framer.readBlocker());
         if (tls != null) {
             pipeline.addLast(new SslHandler(tls.get()));
         }
@@ -134,15 +128,16 @@ final class ListenerSocket {
                             .subprotocols("mqtt,mqttv3.1")
                             .maxFramePayloadLength(2 * packetBytes)
                             .build()),
-                    new WebSocketFrames());
+                    new WebSocketFrames(),
+                    FrameSplitter.installer());
         }
         pipeline.addLast(new FlushConsolidationHandler(FLUSHES_TOGETHER, true));
         pipeline.addLast(MqttEncoder.INSTANCE);
-        pipeline.addLast(new PacketCheck(context.limits().packetBytes()));
+        pipeline.addLast(framer);
         pipeline.addLast(
                 new MqttDecoder(context.limits().packetBytes(), context.limits().clientIdLength()));
-        pipeline.addLast(FLOW, new FlowControlHandler());
-        pipeline.addLast(new LoginHandler(context, channel));
+
+        pipeline.addLast(new LoginHandler(context, channel, framer));
     }
 
     /** Whether other settings describe the same socket, so that it can stay open. */
@@ -165,15 +160,10 @@ final class ListenerSocket {
     /** Closes all connections, with a reason code for MQTT 5 clients. Waits no longer than {@link Limits#farewell}. */
     void close(Disconnect reason) {
         connections.close(ChannelMatchers.isServerChannel()).awaitUninterruptibly();
-        context.clients().values().forEach(client -> client.dismiss(reason));
+        context.loop().execute(() -> context.sessions().forEachConnection(client -> client.disconnect(reason)));
         connections
                 .newCloseFuture()
                 .awaitUninterruptibly(context.limits().farewell().toMillis());
         connections.close().awaitUninterruptibly();
-        endLoops();
-    }
-
-    private void endLoops() {
-        var unused = loops.shutdownGracefully(QUIET_SECONDS, 5 * QUIET_SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -1,16 +1,19 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.value.Secret;
-import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.transport.PacketCheck;
+import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.login.PasswordAuthenticator.Attempt;
 import dev.mqttdq.login.PasswordAuthenticator.Outcome;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.mqtt.MqttConnectMessage;
 import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
 import io.netty.handler.codec.mqtt.MqttConnectVariableHeader;
+import io.netty.handler.codec.mqtt.MqttDecoder;
 import io.netty.handler.codec.mqtt.MqttIdentifierRejectedException;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
@@ -21,7 +24,6 @@ import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -30,27 +32,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles a connection until it is authenticated: waits for CONNECT with a timeout, and is then replaced by a {@link ClientHandler}. A
- * client may keep sending without waiting for CONNACK (MQTT 5.0 section 3.1.4). The first packet that arrives during the password check is
- * buffered, and only then does reading pause, because a paused channel cannot detect a disconnect.
+ * client may keep sending without waiting for CONNACK (MQTT 5.0 section 3.1.4). The framer holds those packets back.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
 final class LoginHandler extends ChannelInboundHandlerAdapter {
 
-    /** The Receive Maximum in the CONNACK: how many unacknowledged PUBLISH packets a client may send. */
-    private static final int RECEIVE_MAXIMUM = 10;
-
     private final ListenerContext context;
-    private final SocketChannel channel;
+    private final Channel channel;
+    private final PacketFramer framer;
     private final InetSocketAddress address;
     private @Nullable Future<?> deadline;
     private @Nullable CompletableFuture<Outcome> check;
-    private @Nullable Object early;
+
     private boolean over;
 
-    LoginHandler(ListenerContext context, SocketChannel channel) {
+    LoginHandler(ListenerContext context, Channel channel, PacketFramer framer) {
+        this.framer = framer;
         this.context = context;
         this.channel = channel;
-        address = channel.remoteAddress();
+        address = (InetSocketAddress) channel.remoteAddress();
     }
 
     @Override
@@ -68,17 +68,13 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             // The result is no longer needed.
             check.cancel(false);
         }
-        ReferenceCountUtil.release(early);
+
         context.admission().isNoStranger(channel);
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object packet) {
-        if (check != null && !over) {
-            early = packet;
-            channel.config().setAutoRead(false);
-            return;
-        }
+
         try {
             if (over) {
                 return;
@@ -133,6 +129,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void check(ConnectRequest request, String username) {
+        framer.hold();
         Secret hash = context.access().get().password(username);
         Attempt attempt =
                 new Attempt(username, request.password(), address.getAddress().getHostAddress());
@@ -155,36 +152,25 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             case TOO_MANY_FAILURES -> refuse(Refusal.TOO_MANY_FAILURES, request);
             case BUSY -> refuse(Refusal.BUSY, request);
         }
-        channel.config().setAutoRead(true);
     }
 
     private void letIn(ConnectRequest request, @Nullable Secret hash) {
         over = true;
         String clientId = request.clientId().isEmpty() ? UUID.randomUUID().toString() : request.clientId();
         ClientName name = new ClientName(request.username(), clientId);
-        Map<String, Options> session = session(name);
-        boolean goesOn = request.wantsSession() && session != null;
-        channel.writeAndFlush(accepted(request, clientId, goesOn));
+        Session session = context.sessions().takeOver(name, request.clientId().isEmpty(), context);
+        channel.writeAndFlush(accepted(request, clientId, session.begin(request)));
         // Detect a client that sends nothing for 1.5 times its keep-alive (3.1.2.10), or reads nothing. The handler
         // follows the decoder, so that single bytes do not count as a packet.
         Limits limits = context.limits();
         IdleStateHandler silence = new IdleStateHandler(
                 true, request.keepAlive(limits) * 1500L, limits.stalled().toMillis(), 0, TimeUnit.MILLISECONDS);
-        channel.pipeline().addBefore(ListenerSocket.FLOW, null, silence);
-        Object next = early;
-        early = null;
-        channel.pipeline()
-                .replace(this, null, new ClientHandler(channel, name, hash, request, goesOn ? session : null, context));
-        if (next != null) {
-            channel.pipeline().context(ListenerSocket.FLOW).fireChannelRead(next);
-        }
-    }
-
-    /** The session of the connection that this one takes over, or of an offline client; null if there is none. */
-    private @Nullable Map<String, Options> session(ClientName name) {
-        Map<String, Options> kept = context.sessions().take(name);
-        ClientHandler old = context.clients().get(name);
-        return old == null ? kept : old.session();
+        ClientHandler client = new ClientHandler(channel, session, hash, request, framer, context);
+        ChannelPipeline pipeline = channel.pipeline();
+        pipeline.replace(this, null, silence).addLast(client);
+        // From here on, the framer enforces the size limits.
+        pipeline.replace(MqttDecoder.class, null, new MqttDecoder(Integer.MAX_VALUE));
+        framer.open(client.publishes());
     }
 
     /**
@@ -201,9 +187,9 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
                     properties
                             .sessionExpiryInterval(request.sessionExpiry(access.maxSessionExpiry())
                                     .toSeconds())
-                            .receiveMaximum(RECEIVE_MAXIMUM)
+                            .receiveMaximum(context.limits().window())
                             .retainAvailable(access.takesPublishes())
-                            .maximumPacketSize(context.limits().packetBytes());
+                            .maximumPacketSize(context.maxPacketBytes());
                     if (request.clientId().isEmpty()) {
                         properties.assignedClientId(clientId);
                     }
@@ -220,6 +206,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
 
     private void refuse(Refusal refusal, @Nullable String username, boolean mqtt5) {
         over = true;
+        framer.discard();
         context.reports().refusedLogin(username, address, refusal);
         MqttConnectReturnCode code = refusal.code(mqtt5);
         if (code == null) {

@@ -1,29 +1,44 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Secret;
-import dev.mqttdq.login.PasswordAuthenticator;
+import dev.mqttdq.listener.publish.Destination;
+import dev.mqttdq.listener.publish.Routing;
+import dev.mqttdq.listener.transport.TlsEngines;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.mqtt.ConnectionSettings;
-import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.SplittableRandom;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,19 +47,22 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.ssl.NoSuchSslBundleException;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.security.crypto.factory.PasswordEncoderFactories;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 
 /**
- * The MQTT listener through which clients consume message queues, while the settings enable it. Clients that fail authentication, violate
+ * The MQTT listener through which clients publish and consume, while the settings enable it. Clients that fail authentication, violate
  * the protocol or stop reading do not affect others, and use no more than {@link Limits} allow.
  *
  * <p>Changed users and rules apply to new connections immediately, and connections that are no longer authorized are closed. A changed port
  * or SSL bundle closes all connections and rebinds. A port that cannot be bound is a {@link #problem}, and is retried.
  *
- * <p>Threads: {@code queue-listener} opens and closes the port; each connection is confined to one {@code queue-listener-io-<i>}; {@code
+ * <p>Threads: {@code queue-listener} opens and closes the port; {@code queue-listener-io} owns all connections and sessions; {@code
  * queue-listener-login-<i>} check passwords. Thread-safe.
  */
-public final class QueueListener implements SmartLifecycle {
+public final class QueueListener implements SmartLifecycle, AutoCloseable {
 
     /** Stops after the queues have quiesced and before they close, so that the last acknowledgements are processed. */
     static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 100;
@@ -52,8 +70,15 @@ public final class QueueListener implements SmartLifecycle {
     private static final Logger log = LoggerFactory.getLogger(QueueListener.class);
     private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
 
+    /** How long a shutdown waits for wills and QoS 0 messages, which nobody would send again. */
+    private static final Duration STORE_GRACE = Duration.ofSeconds(2);
+
+    private static final Duration STORE_POLL = Duration.ofMillis(10);
+
+    private final EventLoopGroup ioThread;
+    private final EventLoop io;
     private final Supplier<Listener> settings;
-    private final BooleanSupplier queuesOn;
+    private final BooleanSupplier needed;
     private final Environment environment;
     private final ListenerContext context;
     private final Map<String, TlsEngines> engines = new HashMap<>();
@@ -66,46 +91,40 @@ public final class QueueListener implements SmartLifecycle {
     private volatile boolean begun;
     private volatile @Nullable ListenerSocket socket;
     private @Nullable Future<?> retry;
+    private boolean hasPacketIdRange;
 
-    /** The listener's dependencies. What consumers publish goes to the local broker. */
+    /** @param packetIdRange called once, before the first connection; may block */
     public record Environment(
             SslBundles bundles,
             MeterRegistry meters,
             LongSupplier nanoTime,
-            Network network,
-            Supplier<ConnectionSettings> local,
+            Routing routing,
+            IntSupplier packetIdRange,
             Limits limits) {}
 
     /**
      * @param settings supplies the current settings; call {@link #refresh} after a change
-     * @param queuesOn whether message queues are enabled, which {@code auto} follows; also needs a refresh after a change
+     * @param needed whether a bridge or queue needs the listener, which {@code auto} follows; also needs a refresh after a change
      */
     public QueueListener(
             QueueSubscriptions subscriptions,
             Supplier<Listener> settings,
-            BooleanSupplier queuesOn,
+            BooleanSupplier needed,
             Environment environment) {
         this.settings = settings;
-        this.queuesOn = queuesOn;
+        this.needed = needed;
         this.environment = environment;
         access = new Access(settings.get(), ofInstances);
-        Limits limits = environment.limits();
-        ListenerReports reports = new ListenerReports(environment.meters(), environment.nanoTime());
-        context = new ListenerContext(
+        ioThread = new MultiThreadIoEventLoopGroup(
+                1, new DefaultThreadFactory("queue-listener-io", true), NioIoHandler.newFactory());
+        io = new EventLoop(ioThread.next(), "queue", "listener", "io", environment.nanoTime(), Waiter.BLOCKING);
+        context = ListenerContext.of(
                 subscriptions,
                 () -> access,
-                new PasswordAuthenticator(
-                        "queue-listener-login",
-                        PasswordEncoderFactories.createDelegatingPasswordEncoder(),
-                        environment.nanoTime(),
-                        limits.refusalDelay()),
-                new ConcurrentHashMap<>(),
-                new Admission(limits, reports, environment.meters()),
-                new UnsentBytes(limits.allUnsentBytes()),
-                reports,
-                new OfflineSubscriptions(limits.connections(), environment.nanoTime()),
-                new LocalPublisher(environment.network(), environment.local(), environment.nanoTime()),
-                limits);
+                environment,
+                io,
+                new SplittableRandom(),
+                MemoryBudget.OF_PROCESS.bufferBytes());
         Gauge.builder("mqtt_dq_listener_problem", this, listener -> listener.problem == null ? 0 : 1)
                 .description("1 if the listener is enabled but cannot accept connections")
                 .register(environment.meters());
@@ -123,6 +142,50 @@ public final class QueueListener implements SmartLifecycle {
         return open == null
                 ? null
                 : new PeerListenerEndpoint(new ServerAddress(host, open.port()), open.certificates(), ofInstances);
+    }
+
+    /**
+     * The broker at which a test publishes to a bridge. For the listener, that is an account that reaches only this bridge.
+     *
+     * @throws IllegalArgumentException if the source is the listener, and that is closed
+     */
+    public BrokerSettings sourceOf(BridgeSettings bridge) {
+        if (!bridge.source().isListener()) {
+            return bridge.source();
+        }
+        String address = settings.get().address();
+        PeerListenerEndpoint own = entrance(address == null || address.matches("[0.:]+") ? "localhost" : address);
+        if (own == null) {
+            throw new IllegalArgumentException(
+                    "The listener is closed: " + problem().orElse("it is starting"));
+        }
+        return own.asBroker(new Destination(Destination.Kind.BRIDGE, bridge.name()).username());
+    }
+
+    /**
+     * Blocks briefly.
+     *
+     * @param search a part of the user name or client ID of the connections to list
+     */
+    public ListenerView view(String search, int limit) {
+        List<ListenerView.Connection> all = new ArrayList<>();
+        CompletableFuture.runAsync(
+                        () -> context.sessions().forEachConnection(client -> all.add(client.view())), ioThread)
+                .join();
+        Function<ListenerView.Connection, String> name =
+                one -> new ClientName(one.username(), one.clientid()).toString();
+        ListenerSocket open = socket;
+        return new ListenerView(
+                open == null ? null : open.port(),
+                problem,
+                all.size(),
+                context.reports().refusedPublishes(),
+                context.reports().lastRefusal(),
+                all.stream()
+                        .filter(one -> name.apply(one).contains(search))
+                        .sorted(Comparator.comparing(name))
+                        .limit(limit)
+                        .toList());
     }
 
     /** Whether the first attempt to apply the settings has finished, successfully or not. */
@@ -158,16 +221,18 @@ public final class QueueListener implements SmartLifecycle {
     private void follow(EventLoop running) {
         Listener wanted = settings.get();
         Switch enabled = wanted.enabled();
-        boolean listen = enabled == Switch.ON || enabled == Switch.AUTO && queuesOn.getAsBoolean();
+        boolean listen = enabled == Switch.ON || enabled == Switch.AUTO && needed.getAsBoolean();
         if (socket != null && !(listen && socket.isFor(wanted))) {
             close(Disconnect.ADMINISTRATIVE_ACTION);
         }
-        context.clients().values().forEach(ClientHandler::recheck);
+        io.execute(() -> context.sessions().forEachConnection(ClientHandler::checkAccess));
         if (!listen) {
             problem = null;
         } else if (socket == null) {
             open(wanted, running);
         }
+        context.routing()
+                .reportPort(socket != null, enabled == Switch.OFF ? "queues.listener.enabled is false" : problem);
         begun = true;
     }
 
@@ -175,12 +240,16 @@ public final class QueueListener implements SmartLifecycle {
         if (retry != null) {
             retry.cancel(false);
         }
+        if (!hasPacketIdRange) {
+            context.sessions().usePacketIdRange(environment.packetIdRange().getAsInt());
+            hasPacketIdRange = true;
+        }
         try {
             String bundle = wanted.sslBundle();
             TlsEngines tls = bundle == null
                     ? null
                     : engines.computeIfAbsent(bundle, name -> new TlsEngines(environment.bundles(), name));
-            socket = new ListenerSocket(wanted, tls, context);
+            socket = new ListenerSocket(wanted, tls, context, ioThread);
             problem = null;
             log.info("Queue listener: listening on port {}{}", wanted.port(), tls == null ? "" : " with TLS");
         } catch (IOException e) {
@@ -227,12 +296,56 @@ public final class QueueListener implements SmartLifecycle {
             if (!running.executeAndWait(() -> close(Disconnect.SERVER_SHUTTING_DOWN), STOP_LIMIT)) {
                 log.warn("Queue listener: shutdown timed out after {} s", STOP_LIMIT.toSeconds());
             }
+            endSessions();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
             running.close();
-            context.publisher().stop();
         }
+    }
+
+    /** Runs before any bridge or queue stops, so that they can still store the wills. */
+    @EventListener(ContextClosedEvent.class)
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    void storeWills() throws InterruptedException {
+        if (isRunning()) {
+            io.executeAndWait(() -> context.sessions().all().forEach(Session::storeWill), STORE_GRACE);
+        }
+    }
+
+    /** Sessions do not survive the process, so their delayed wills are due. */
+    private void endSessions() throws InterruptedException {
+        CompletableFuture<Void> stored = new CompletableFuture<>();
+        io.execute(() -> {
+            context.sessions().all().forEach(Session::publishWill);
+            completeWhenStored(stored);
+        });
+        if (!io.await(stored, STORE_GRACE)) {
+            stored.cancel(false);
+            log.warn("Queue listener: stopping with published messages that are neither stored nor acknowledged");
+        }
+        io.executeAndWait(
+                () -> {
+                    context.sessions()
+                            .all()
+                            .forEach(session -> session.publishes().close());
+                    context.routing().close();
+                },
+                STOP_LIMIT);
+    }
+
+    private void completeWhenStored(CompletableFuture<Void> stored) {
+        if (context.budget().usedBytes() == 0) {
+            stored.complete(null);
+        } else if (!stored.isDone()) {
+            io.schedule(STORE_POLL, () -> completeWhenStored(stored));
+        }
+    }
+
+    /** Ends its thread. Bridges and queues hand it tasks until they have stopped. */
+    @Override
+    public void close() {
+        ioThread.shutdownGracefully(0, STOP_LIMIT.toSeconds(), TimeUnit.SECONDS);
     }
 
     @Override

@@ -12,6 +12,7 @@ import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.queues.dispatch.QueueTopic;
+import dev.mqttdq.queues.placement.Relay;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
@@ -35,6 +36,9 @@ final class QueueSubscription implements Subscriber {
     /** The original topic, if the message is delivered with another one. */
     static final String TOPIC = "mqtt-dq-topic";
 
+    /** The client ID of the publisher, for No Local. It is stored with a message, and not delivered. */
+    static final String PUBLISHER = "mqtt-dq-publisher";
+
     /** The size of the Subscription Identifier property, plus the possible growth of the length fields before it. */
     static final int IDENTIFIER_BYTES = 5 + 2;
 
@@ -55,8 +59,9 @@ final class QueueSubscription implements Subscriber {
      *
      * @param identifier the Subscription Identifier; 0: none
      * @param retainAsPublished whether the retain flag is delivered as it was published
+     * @param noLocal whether the client's own messages are left to other consumers
      */
-    record Options(int identifier, boolean retainAsPublished) {}
+    record Options(int identifier, boolean retainAsPublished, boolean noLocal) {}
 
     Options options() {
         return options;
@@ -95,7 +100,31 @@ final class QueueSubscription implements Subscriber {
 
     @Override
     public Answer offer(Delivery delivery, Runnable roomAgain) {
-        return ended ? Answer.NO_ROOM : window.send(this, delivery, roomAgain);
+        if (ended) {
+            return Answer.NO_ROOM;
+        }
+        if (noLocal()
+                && delivery.message().properties().userProperties().contains(new UserProperty(PUBLISHER, clientId()))) {
+            return Answer.OWN_MESSAGE;
+        }
+        return window.send(this, delivery, roomAgain);
+    }
+
+    @Override
+    public boolean noLocal() {
+        return window.client().isInstance() ? options.identifier() == Relay.NO_LOCAL_IDENTIFIER : options.noLocal();
+    }
+
+    /** A peer has appended it to the properties of a relayed message. */
+    static @Nullable String messageId(Delivery delivery) {
+        if (delivery.id() != null) {
+            return delivery.id();
+        }
+        return delivery.message().properties().userProperties().stream()
+                .filter(property -> property.key().equals(ID))
+                .map(UserProperty::value)
+                .reduce((earlier, later) -> later)
+                .orElse(null);
     }
 
     void end() {
@@ -114,6 +143,7 @@ final class QueueSubscription implements Subscriber {
         BridgeMessage message = delivery.message();
         String topic = delivery.form() == TopicForm.QUEUE ? subscribed.matching(message.topic()) : message.topic();
         List<UserProperty> properties = new ArrayList<>(message.properties().userProperties());
+        properties.removeIf(property -> property.key().equals(PUBLISHER));
         if (delivery.id() != null) {
             properties.add(new UserProperty(ID, delivery.id()));
         }
@@ -136,9 +166,9 @@ final class QueueSubscription implements Subscriber {
         return publish.packetSize() + (options.identifier() == 0 ? 0 : IDENTIFIER_BYTES);
     }
 
-    /** DUP stays 0: it marks a resend to the same client, and a packet is never resent on a connection (3.3.1.1). */
-    static MqttMessage packet(OutboundPublish publish, int packetId, Options options) {
-        MqttPublishMessage packet = Packets.publish(publish, packetId, true);
+    /** @param duplicate whether the session has had this message with this packet ID (3.3.1.1) */
+    static MqttMessage packet(OutboundPublish publish, int packetId, Options options, boolean duplicate) {
+        MqttPublishMessage packet = Packets.delivery(publish, packetId, duplicate);
         if (options.identifier() != 0) {
             packet.variableHeader()
                     .properties()

@@ -159,6 +159,9 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     @Override
     protected Optional<String> clientId() {
+        if (!environment.hasSession()) {
+            return Optional.empty();
+        }
         return Optional.of(
                 environment.subscription(definition, context.sessions()).clientId());
     }
@@ -233,7 +236,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         replaced,
                         expired,
                         counters.drop() - expired - replaced,
-                        session.subscribed() && isOwned(),
+                        session.subscribed() && isOwned() && environment.source() != null,
                         problem(stored, session, silent)),
                 isPaused(),
                 session.notices());
@@ -248,6 +251,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         isOpening() ? "loading stored messages" : null,
                         problem(),
                         stored.problem(),
+                        environment.problem(),
                         session.problemOrWarning(),
                         isPaused() ? "paused: messages are stored but not delivered" : null,
                         silent == 0

@@ -41,9 +41,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running queue: its stored messages, the inbound flow from the local broker, and the dispatcher that delivers to consumers.
+ * A running queue: its stored messages, the inbound flow from its source, and the dispatcher that delivers to consumers.
  *
- * <p>A message that was acknowledged to the local broker survives the process. It is settled when a consumer acknowledges it, when a
+ * <p>A message that was acknowledged to the source survives the process. It is settled when a consumer acknowledges it, when a
  * limit, its age or its expiry removes it, when a newer message with its key replaces it, or when it is dead-lettered. Expiry is checked
  * at dispatch, so without consumers an expired message stays stored and counted until it exceeds the retention period. See
  * {@link Dispatcher} for ordering and redelivery, and {@link PartitionQueue} for durability.
@@ -205,7 +205,7 @@ final class MessageQueue implements Running {
         inbound.adapter().leave();
     }
 
-    /** Reconnects to the local broker with the current settings. Consumers are not affected. */
+    /** Reconnects to the source with the current settings. Consumers are not affected. */
     void renewSession() throws InterruptedException {
         inbound.drainAndStop();
         reconfigure();

@@ -1,10 +1,14 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.validation.SourceRules;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
+import java.util.function.Supplier;
 
 /**
  * Applies changes of queue definitions to the registry and to the running queues. Confined to the manager's thread.
@@ -16,8 +20,10 @@ final class QueueDefinitions {
     private final QueueRegistry registry;
     private final QueueStores stores;
     private final QueueLifecycle queues;
+    private final Supplier<Configuration> configurations;
 
-    QueueDefinitions(QueueContext context, QueueLifecycle queues) {
+    QueueDefinitions(QueueContext context, QueueLifecycle queues, Supplier<Configuration> configurations) {
+        this.configurations = configurations;
         this.registry = context.registry();
         this.stores = context.stores();
         this.queues = queues;
@@ -41,7 +47,24 @@ final class QueueDefinitions {
         return current;
     }
 
-    void create(MessageQueueSettings settings) {
+    private void requireValidSource(MessageQueueSettings settings) {
+        SourceRules.problem(configurations.get(), settings, false).ifPresent(rule -> {
+            throw new QueueRefusedException(QueueRefusedException.Kind.BAD_REQUEST, "source: " + rule);
+        });
+    }
+
+    private MessageQueueSettings withDefaultSource(MessageQueueSettings settings) {
+        Configuration configuration = configurations.get();
+        boolean toListener = settings.source() == null
+                && configuration.isListener(BrokerSettings.LISTENER)
+                && !configuration.hasLocalBroker(
+                        registry.all().stream().map(QueueDefinition::settings).toList());
+        return toListener ? settings.withSource(BrokerSettings.LISTENER) : settings;
+    }
+
+    void create(MessageQueueSettings requested) {
+        MessageQueueSettings settings = withDefaultSource(requested);
+        requireValidSource(settings);
         registry.atomically(() -> apply(registry.create(settings)));
         queues.reconcile();
     }
@@ -52,6 +75,7 @@ final class QueueDefinitions {
     }
 
     void update(MessageQueueSettings settings) {
+        requireValidSource(settings);
         registry.atomically(() -> apply(registry.update(settings)));
         // A new dead_letter_queue may have another owner, which starts periodic forwarding.
         queues.reconcile();

@@ -76,7 +76,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         this.context = context;
         instances = context.instances();
         registry = context.registry();
-        definitions = new QueueDefinitions(context, this);
+        definitions = new QueueDefinitions(context, this, configurations::current);
         autoCreator = new QueueAutoCreator(context, this, definitions, this::execute);
         deadLetters = new DeadLetterTransfer(instances, this::execute, context.nanoTime());
         placement = new QueuePlacement(context, this, deadLetters);
@@ -92,7 +92,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public void register(QueueDefinition definition) {
-        ManagedQueue added = new ManagedQueue(definition, CommonQueueSettings.of(followed()), context);
+        ManagedQueue added = new ManagedQueue(definition, CommonQueueSettings.of(followed(), definition), context);
         List<ManagedQueue> former = all().values().stream()
                 .filter(queue -> queue.definition().id().equals(definition.id()))
                 .toList();
@@ -136,18 +136,26 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     @Override
     public void configurationChanged(Configuration before, Configuration after, ConfigurationDiff diff) {
         if (!after.queues().equals(before.queues())
-                || !CommonQueueSettings.of(after).equals(CommonQueueSettings.of(before))) {
+                || !after.brokers().equals(before.brokers())
+                || !after.cluster().equals(before.cluster())) {
             super.configurationChanged(before, after, diff);
         }
     }
 
     @Override
     protected void follow(Configuration before, Configuration now) {
-        CommonQueueSettings environment = CommonQueueSettings.of(now);
         definitions.configure(now.queues());
-        if (!environment.equals(CommonQueueSettings.of(before))) {
-            inParallel(all().values(), queue -> queue.renewSession(environment));
-        }
+        renewChangedSessions();
+    }
+
+    /** A source changes with the configuration, with the API or, on shared storage, through a peer. */
+    private void renewChangedSessions() {
+        Configuration now = followed();
+        inParallel(
+                all().values().stream()
+                        .filter(queue -> !queue.environment().equals(CommonQueueSettings.of(now, queue.definition())))
+                        .toList(),
+                queue -> queue.renewSession(CommonQueueSettings.of(now, queue.definition())));
     }
 
     @Override
@@ -172,6 +180,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     protected boolean tidy() {
+        renewChangedSessions();
         boolean stored = registry.store();
         boolean placed = false;
         try {

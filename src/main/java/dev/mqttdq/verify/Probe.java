@@ -28,6 +28,7 @@ final class Probe {
     private static final Duration ARRIVAL_GRACE = Duration.ofSeconds(2);
 
     private final BridgeSettings bridge;
+    private final BrokerSettings source;
     private final Route route;
     private final Verifier.Request request;
     private final BridgeProgress progress;
@@ -45,6 +46,7 @@ final class Probe {
 
     Probe(
             BridgeSettings bridge,
+            BrokerSettings source,
             Route route,
             Verifier.Request request,
             BridgeProgress progress,
@@ -52,6 +54,7 @@ final class Probe {
             TlsClients tls,
             Deadline deadline) {
         this.bridge = bridge;
+        this.source = source;
         this.route = route;
         this.request = request;
         this.progress = progress;
@@ -105,7 +108,7 @@ final class Probe {
 
     /** Returns a result only if publishing fails. */
     private Optional<Verification> publish() {
-        BrokerSettings source = bridge.source();
+
         // These settings drop all but the last of a topic's messages on purpose.
         boolean thinned = bridge.queue().keep() == StorageSettings.Keep.LATEST
                 || !bridge.topicInterval().isZero();
@@ -122,7 +125,8 @@ final class Probe {
             }
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of(failed("The probe cannot publish at " + source.called() + ": " + e.getMessage()));
+            return Optional.of(
+                    failed("The probe cannot publish at " + bridge.source().called() + ": " + e.getMessage()));
         }
     }
 

@@ -8,6 +8,7 @@ import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.transport.TlsClients;
@@ -28,6 +29,7 @@ final class ProbeVerifier implements Verifier {
     private final ConfigurationService configurations;
     private final BridgeOperations bridges;
     private final ClusterViews cluster;
+    private final QueueListener listener;
     private final Flows flows;
     private final TlsClients tls;
     private final Network network;
@@ -38,6 +40,7 @@ final class ProbeVerifier implements Verifier {
             ConfigurationService configurations,
             BridgeOperations bridges,
             ClusterViews cluster,
+            QueueListener listener,
             Flows flows,
             TlsClients tls,
             Network network,
@@ -45,6 +48,7 @@ final class ProbeVerifier implements Verifier {
         this.configurations = configurations;
         this.bridges = bridges;
         this.cluster = cluster;
+        this.listener = listener;
         this.flows = flows;
         this.tls = tls;
         this.network = network;
@@ -61,6 +65,11 @@ final class ProbeVerifier implements Verifier {
         List<Route> routes =
                 Route.of(configuration, request.topic(), bridge.source().name());
         Deadline deadline = Deadline.after(request.timeout(), nanoTime);
+        if (request.firstHop() && bridge.source().isListener()) {
+            throw new IllegalArgumentException(
+                    "Bridge %s has no source broker to test: the listener acknowledges only what is on disk"
+                            .formatted(bridge.name()));
+        }
         if (request.firstHop()) {
             return exclusively(bridge, () -> new FirstHopProbe(bridge.source(), request, network, deadline).run());
         }
@@ -81,6 +90,7 @@ final class ProbeVerifier implements Verifier {
                 bridge,
                 () -> new Probe(
                                 bridge,
+                                listener.sourceOf(bridge),
                                 route,
                                 request,
                                 new BridgeProgress(bridge.name(), bridges, cluster),

@@ -11,6 +11,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.listener.ListenerView;
 import dev.mqttdq.queues.QueueStats;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.testkit.Javadoc;
@@ -70,7 +71,13 @@ class ApiDocumentsTest {
             SourceWarning.class,
             "SourceWarning",
             BridgeSnapshot.Losing.class,
-            "Losing");
+            "Losing",
+            ListenerView.class,
+            "Listener",
+            ListenerView.Connection.class,
+            "ListenerConnection",
+            ListenerView.LastRefusal.class,
+            "ListenerRefusal");
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
     private static final ObjectWriter PRETTY = JSON.writer()
@@ -164,7 +171,7 @@ class ApiDocumentsTest {
 
     private static void describe(BeanProperty property, ObjectNode field) {
         Class<?> type = property.getType().getRawClass();
-        if (type == int.class) {
+        if (type == int.class || type == Integer.class) {
             field.put("type", "integer").put("minimum", 0);
         } else if (type == long.class) {
             count(field);
@@ -176,6 +183,8 @@ class ApiDocumentsTest {
             field.put("type", "boolean");
         } else if (type.isEnum()) {
             field.put("type", "string").set("enum", JSON.valueToTree(type.getEnumConstants()));
+        } else if (type == List.class && property.getType().getContentType().hasRawClass(String.class)) {
+            field.put("type", "array").putObject("items").put("type", "string");
         } else if (type == List.class) {
             String items = SCHEMAS.get(property.getType().getContentType().getRawClass());
             field.put("type", "array").putObject("items").put("$ref", "#/components/schemas/" + items);

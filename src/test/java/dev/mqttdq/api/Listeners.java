@@ -2,9 +2,9 @@ package dev.mqttdq.api;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.listener.FakeRouting;
 import dev.mqttdq.listener.Limits;
 import dev.mqttdq.listener.QueueListener;
-import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -42,10 +42,8 @@ final class Listeners {
                         new DefaultSslBundleRegistry(),
                         meters,
                         System::nanoTime,
-                        new Network(),
-                        () -> {
-                            throw new IllegalStateException("there is no local broker");
-                        },
+                        new FakeRouting(),
+                        () -> 1,
                         Limits.DEFAULT));
     }
 }

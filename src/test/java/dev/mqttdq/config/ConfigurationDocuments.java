@@ -341,6 +341,8 @@ final class ConfigurationDocuments {
         schema.put("$schema", "http://json-schema.org/draft-07/schema#");
         schema.put("title", "Configuration file of mqtt-dq");
         schema.putAll(object(new Section("", null, Map.of(Settings.DEFAULTS, DEFAULTS))));
+        SettingsTree.map(schema.get("properties"))
+                .put("listener", Map.of("$ref", "#/properties/queues/properties/listener"));
         return JSON.writeValueAsString(schema) + "\n";
     }
 

@@ -429,6 +429,7 @@ class MessageQueuesConfigurationTest {
                 null,
                 false,
                 64 << 20,
+                null,
                 null);
     }
 

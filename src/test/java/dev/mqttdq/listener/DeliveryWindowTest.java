@@ -7,9 +7,8 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.QueueSubscription.Options;
-import dev.mqttdq.login.PasswordAuthenticator;
+import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.MessageProperties;
-import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueTopic;
@@ -21,10 +20,10 @@ import io.netty.handler.codec.mqtt.MqttVersion;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.springframework.security.crypto.factory.PasswordEncoderFactories;
+import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 
 /** Packet identifiers (MQTT 5.0 section 2.2.1). */
 class DeliveryWindowTest {
@@ -34,43 +33,37 @@ class DeliveryWindowTest {
             new Secret("among us"));
 
     private final FakeQueues queues = new FakeQueues();
-    private final Network network = new Network();
-    private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    private final ListenerReports reports = new ListenerReports(meters, () -> 0);
-    private final ListenerContext context = new ListenerContext(
+    private final EventLoop loop = new EventLoop("unused", () -> 0);
+    private final ListenerContext context = ListenerContext.of(
             queues,
             () -> NOBODY,
-            new PasswordAuthenticator(
-                    "login", PasswordEncoderFactories.createDelegatingPasswordEncoder(), () -> 0, Duration.ZERO),
-            new ConcurrentHashMap<>(),
-            new Admission(Limits.DEFAULT, reports, meters),
-            new UnsentBytes(Long.MAX_VALUE),
-            reports,
-            new OfflineSubscriptions(1, () -> 0),
-            new LocalPublisher(
-                    network,
-                    () -> {
-                        throw new IllegalStateException("nothing is published");
-                    },
-                    () -> 0),
-            Limits.DEFAULT);
+            new QueueListener.Environment(
+                    new DefaultSslBundleRegistry(),
+                    new SimpleMeterRegistry(),
+                    () -> 0,
+                    new FakeRouting(),
+                    () -> 0,
+                    Limits.DEFAULT),
+            loop,
+            new Random(1),
+            1 << 20);
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final DeliveryWindow window = new DeliveryWindow(
             channel,
-            new ClientName(null, "c"),
             new ConnectRequest(MqttMessageBuilders.connect()
                     .protocolVersion(MqttVersion.MQTT_5)
                     .clientId("c")
                     .build()),
+            new Session(new ClientName(null, "c"), new PacketIds(0, 0), context),
             context);
-    private final QueueSubscription subscription =
-            new QueueSubscription(window, QueueTopic.parse("$queue/orders").orElseThrow(), new Options(0, false));
+    private final QueueSubscription subscription = new QueueSubscription(
+            window, QueueTopic.parse("$queue/orders").orElseThrow(), new Options(0, false, false));
 
     @AfterEach
     void close() {
         channel.finishAndReleaseAll();
         queues.close();
-        network.close();
+        loop.close();
     }
 
     private Answer send() {

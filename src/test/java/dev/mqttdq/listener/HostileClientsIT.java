@@ -159,7 +159,7 @@ class HostileClientsIT {
         SUBACK("90 04 00 01 00 01", 0x82),
         PINGRESP("d0 00", 0x82),
         PUBREC("50 02 00 01", 0x82),
-        PUBREL("62 02 00 01", 0x82),
+
         PUBCOMP("70 02 00 01", 0x82),
         AUTH("f0 00", 0x82),
         PUBLISH_QOS_3("36 06 00 01 74 00 01 00", 0x81),
@@ -175,7 +175,8 @@ class HostileClientsIT {
         UNSUBSCRIBE_NOTHING("a2 03 00 01 00", 0x82),
         PINGREQ_WITH_CONTENT("c0 01 00", 0x81),
         OVERSIZED("30 ff ff ff 7f 00 01 74 00", 0x95),
-        JUST_OVERSIZED("30 81 80 01 00 01 74 00", 0x95);
+        OVERSIZED_SUBSCRIBE("82 81 80 01 00 01 00", 0x95),
+        JUST_OVERSIZED("30 fc ff ff 01 00 01 74 00", 0x95);
 
         private final String hex;
         private final int reason;
@@ -204,7 +205,7 @@ class HostileClientsIT {
     @ParameterizedTest
     @EnumSource(
             mode = EnumSource.Mode.INCLUDE,
-            names = {"CONNECT_AGAIN", "CONNACK", "PUBREC", "PUBREL", "PUBLISH_QOS_3", "SUBSCRIBE_FLAGS", "OVERSIZED"})
+            names = {"CONNECT_AGAIN", "CONNACK", "PUBREC", "PUBCOMP", "PUBLISH_QOS_3", "SUBSCRIBE_FLAGS", "OVERSIZED"})
     void closesWithoutAReasonCodeBeforeMqtt5(Violation violation) {
         try (WireClient client = WireClient.mqtt3(fixture.port(), "c")) {
             client.sendHex(violation.hex);

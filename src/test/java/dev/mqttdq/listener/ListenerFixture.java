@@ -6,7 +6,6 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
-import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.TestBroker;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -38,7 +37,7 @@ final class ListenerFixture implements TestBroker {
     final FakeQueues queues = new FakeQueues();
     final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     final DefaultSslBundleRegistry bundles = new DefaultSslBundleRegistry();
-    private final Network network = new Network();
+    final FakeRouting routing = new FakeRouting();
     private final QueueListener listener;
     private volatile Listener settings;
     private volatile boolean queuesOn = true;
@@ -49,15 +48,7 @@ final class ListenerFixture implements TestBroker {
                 queues,
                 () -> this.settings,
                 () -> queuesOn,
-                new QueueListener.Environment(
-                        bundles,
-                        meters,
-                        nanoTime,
-                        network,
-                        () -> {
-                            throw new IllegalStateException("there is no local broker");
-                        },
-                        limits));
+                new QueueListener.Environment(bundles, meters, nanoTime, routing, () -> 1, limits));
     }
 
     /** Listening on return. */
@@ -69,6 +60,23 @@ final class ListenerFixture implements TestBroker {
         ListenerFixture fixture = new ListenerFixture(limits, nanoTime, open(Ports.free()));
         fixture.start();
         return fixture;
+    }
+
+    /** Anybody may also publish, except below {@code a/secret}. */
+    ListenerFixture allowingPublishes() {
+        change(open -> withRules(
+                open,
+                allow("$queue/#"),
+                new Rule(false, null, null, true, List.of("a/secret/#")),
+                new Rule(true, null, null, true, List.of("#"))));
+        return this;
+    }
+
+    double refusedPublishes(String reason) {
+        return meters.get("mqtt_dq_listener_refused_publishes")
+                .tag("reason", reason)
+                .counter()
+                .count();
     }
 
     /** Not started yet. */
@@ -190,6 +198,6 @@ final class ListenerFixture implements TestBroker {
         queues.rest();
         listener.stop();
         queues.close();
-        network.close();
+        listener.close();
     }
 }

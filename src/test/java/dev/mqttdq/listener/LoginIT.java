@@ -187,7 +187,7 @@ class LoginIT {
             // Another form of a subscription to a queue.
             assertThat(properties.getProperty(MqttProperties.SHARED_SUBSCRIPTION_AVAILABLE))
                     .isNull();
-            assertThat(number(properties, MqttProperties.MAXIMUM_PACKET_SIZE)).isEqualTo(Limits.DEFAULT.packetBytes());
+            assertThat(number(properties, MqttProperties.MAXIMUM_PACKET_SIZE)).isEqualTo(FakeRouting.MAX_PACKET_BYTES);
             assertThat(properties.getProperty(MqttProperties.ASSIGNED_CLIENT_IDENTIFIER))
                     .isNull();
             assertThat(properties.getProperty(MqttProperties.SERVER_KEEP_ALIVE)).isNull();

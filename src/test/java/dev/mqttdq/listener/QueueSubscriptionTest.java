@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class QueueSubscriptionTest {
 
-    private static final Options PLAIN = new Options(0, false);
+    private static final Options PLAIN = new Options(0, false, false);
     private static final MessageProperties PROPERTIES = new MessageProperties(
             1,
             3600L,
@@ -81,10 +81,10 @@ class QueueSubscriptionTest {
     void clearsRetainWithoutRetainAsPublished() {
         assertThat(QueueSubscription.publish(delivery(true, 1), QUEUE, PLAIN).retain())
                 .isFalse();
-        assertThat(QueueSubscription.publish(delivery(true, 1), QUEUE, new Options(0, true))
+        assertThat(QueueSubscription.publish(delivery(true, 1), QUEUE, new Options(0, true, false))
                         .retain())
                 .isTrue();
-        assertThat(QueueSubscription.publish(delivery(false, 1), QUEUE, new Options(0, true))
+        assertThat(QueueSubscription.publish(delivery(false, 1), QUEUE, new Options(0, true, false))
                         .retain())
                 .isFalse();
     }
@@ -93,7 +93,7 @@ class QueueSubscriptionTest {
     @ValueSource(ints = {0, 1, 268_435_455})
     void neverUnderestimatesAPacket(int identifier) {
         for (int payload : new int[] {0, 1, 90, 100, 110, 120, 130, 16_200, 16_300, 16_400}) {
-            Options options = new Options(identifier, false);
+            Options options = new Options(identifier, false, false);
             OutboundPublish publish = QueueSubscription.publish(
                     new Delivery(
                             1,
@@ -117,7 +117,7 @@ class QueueSubscriptionTest {
                 .clientId("c")
                 .build());
         channel.releaseOutbound();
-        channel.writeOutbound(QueueSubscription.packet(publish, 1, options));
+        channel.writeOutbound(QueueSubscription.packet(publish, 1, options, false));
         int size = 0;
         for (ByteBuf bytes = channel.readOutbound(); bytes != null; bytes = channel.readOutbound()) {
             size += bytes.readableBytes();

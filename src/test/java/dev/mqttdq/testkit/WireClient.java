@@ -17,6 +17,7 @@ import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttPubReplyMessageVariableHeader;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import io.netty.handler.codec.mqtt.MqttPublishVariableHeader;
 import io.netty.handler.codec.mqtt.MqttQoS;
 import io.netty.handler.codec.mqtt.MqttReasonCodeAndPropertiesVariableHeader;
 import io.netty.handler.codec.mqtt.MqttSubAckMessage;
@@ -147,6 +148,26 @@ public final class WireClient implements AutoCloseable {
                 header(MqttMessageType.UNSUBSCRIBE),
                 new MqttMessageIdAndPropertiesVariableHeader(nextPacketId++, MqttProperties.NO_PROPERTIES),
                 new MqttUnsubscribePayload(List.of(topics))));
+    }
+
+    public void publish(String topic, String payload, int qos, int packetId) {
+        send(publishPacket(topic, payload, qos, packetId, false));
+    }
+
+    public static MqttPublishMessage publishPacket(
+            String topic, String payload, int qos, int packetId, boolean duplicate) {
+        return new MqttPublishMessage(
+                new MqttFixedHeader(MqttMessageType.PUBLISH, duplicate, MqttQoS.valueOf(qos), false, 0),
+                new MqttPublishVariableHeader(topic, packetId, new MqttProperties()),
+                Unpooled.wrappedBuffer(payload.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** The reason code of the next packet, which must have this type and packet ID. */
+    public int nextReply(MqttMessageType type, int packetId) {
+        MqttPubReplyMessageVariableHeader reply =
+                (MqttPubReplyMessageVariableHeader) next(type).variableHeader();
+        assertThat(reply.messageId()).isEqualTo(packetId);
+        return Byte.toUnsignedInt(reply.reasonCode());
     }
 
     public void puback(MqttPublishMessage publish, int code) {

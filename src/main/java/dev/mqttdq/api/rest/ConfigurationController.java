@@ -15,7 +15,6 @@ import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.reload.ConfigurationWriter;
-import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.store.engine.OrphanQueue;
@@ -205,19 +204,18 @@ class ConfigurationController {
 
     /** Lists the bridges that forward a topic of a broker, with the resulting topics, and then the message queues that store it. */
     @GetMapping("/route")
-    ResponseEntity<List<Object>> route(
-            @RequestParam String topic, @RequestParam(defaultValue = BrokerSettings.LOCAL) String broker) {
+    ResponseEntity<List<Object>> route(@RequestParam String topic, @RequestParam(defaultValue = "") String broker) {
+        Configuration configuration = configurations.current().configuration();
+        List<String> sources = broker.isEmpty() ? configuration.deviceSources() : List.of(broker);
         try {
-            List<Object> routes =
-                    new ArrayList<>(Route.of(configurations.current().configuration(), topic, broker));
-            if (broker.equals(BrokerSettings.LOCAL)) {
-                queues.queues().stream()
-                        .map(queue -> queue.definition().settings())
-                        .filter(queue -> queue.topicFilter().matches(topic))
-                        .forEach(queue -> routes.add(PluginApi.object()
-                                .put("queue", queue.name())
-                                .put("filter", queue.topicFilter().value())));
-            }
+            List<Object> routes = new ArrayList<>(Route.of(configuration, topic, sources));
+            queues.queues().stream()
+                    .map(queue -> queue.definition().settings())
+                    .filter(queue -> sources.contains(queue.sourceName())
+                            && queue.topicFilter().matches(topic))
+                    .forEach(queue -> routes.add(PluginApi.object()
+                            .put("queue", queue.name())
+                            .put("filter", queue.topicFilter().value())));
             return PluginApi.json(routes);
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);

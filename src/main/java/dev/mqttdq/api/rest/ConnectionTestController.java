@@ -12,6 +12,7 @@ import dev.mqttdq.config.reload.ConfigurationWriter;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -56,6 +57,7 @@ class ConnectionTestController {
     private final ConfigurationStates configurations;
     private final ConfigurationWriter writer;
     private final BridgeOperations bridges;
+    private final QueueListener listener;
     private final Network network;
     private final LongSupplier nanoTime;
     private final Semaphore running = new Semaphore(AT_ONCE);
@@ -64,11 +66,13 @@ class ConnectionTestController {
             ConfigurationStates configurations,
             ConfigurationWriter writer,
             BridgeOperations bridges,
+            QueueListener listener,
             Network network,
             LongSupplier nanoTime) {
         this.configurations = configurations;
         this.writer = writer;
         this.bridges = bridges;
+        this.listener = listener;
         this.network = network;
         this.nanoTime = nanoTime;
     }
@@ -150,7 +154,7 @@ class ConnectionTestController {
         if (settings == null) {
             throw new UnknownBridgeException(bridge);
         }
-        BrokerSettings source = settings.source();
+        BrokerSettings source = sourceOf(settings);
         Route way = way(configuration, settings, topic);
         ConnectionSettings session =
                 session(source, source.protoVer(), source.clientidPrefix()).negotiatingVersion();
@@ -166,6 +170,14 @@ class ConnectionTestController {
             }
             return steps;
         });
+    }
+
+    private BrokerSettings sourceOf(BridgeSettings bridge) {
+        try {
+            return listener.sourceOf(bridge);
+        } catch (IllegalArgumentException e) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
+        }
     }
 
     private static Route way(Configuration configuration, BridgeSettings bridge, String topic) {

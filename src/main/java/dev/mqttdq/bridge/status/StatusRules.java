@@ -67,6 +67,10 @@ public final class StatusRules {
 
     /** Fills in the placeholder for the source broker. */
     private static @Nullable String withSource(@Nullable String source, @Nullable String template) {
+        if (template != null && BrokerSettings.LISTENER.equals(source)) {
+            return template.replaceAll("the \\{source} (buffers|keeps the) messages", "publishers wait")
+                    .replace("{source}", "listener");
+        }
         boolean local = source == null || source.equals(BrokerSettings.LOCAL);
         return template == null
                 ? null

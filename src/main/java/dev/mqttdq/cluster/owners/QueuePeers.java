@@ -185,6 +185,13 @@ public final class QueuePeers extends RemoteQueues {
     }
 
     @Override
+    public @Nullable PeerListenerEndpoint listenerOfOwner(String queue) {
+        View now = view;
+        QueueNode owner = now.peers().isEmpty() ? null : now.others().get(Instances.owner(queue, now.peers()));
+        return owner == null ? null : owner.entrance();
+    }
+
+    @Override
     public boolean haveQueues() {
         return view.others().values().stream().anyMatch(QueueNode::queues);
     }

@@ -4,6 +4,7 @@ import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.PeerClient;
 import dev.mqttdq.cluster.view.PeerException;
 import dev.mqttdq.cluster.view.QueueNode;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.loop.CoalescedTask;
@@ -29,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +48,7 @@ public final class SharedQueuePeers extends RemoteQueues {
     private final CoalescedTask polling;
     private final Map<Member, PeerListenerEndpoint> entrances = new ConcurrentHashMap<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private volatile boolean relaysToBridges;
 
     public SharedQueuePeers(
             LocalNode self,
@@ -69,7 +72,7 @@ public final class SharedQueuePeers extends RemoteQueues {
 
     private void poll() {
         polling.runWithin(POLL_INTERVAL);
-        List<Member> peers = haveQueues() ? ownership.peers() : List.of();
+        List<Member> peers = haveQueues() || relaysToBridges ? ownership.peers() : List.of();
         if (entrances.keySet().retainAll(peers)) {
             listeners.forEach(Runnable::run);
         }
@@ -135,6 +138,18 @@ public final class SharedQueuePeers extends RemoteQueues {
                             : Stream.ofNullable(entrances.get(owner)).toList();
                 })
                 .orElse(List.of());
+    }
+
+    @Override
+    public @Nullable PeerListenerEndpoint listenerOfOwner(String queue) {
+        return unit(queue).map(ownership::owner).map(entrances::get).orElse(null);
+    }
+
+    @Override
+    public @Nullable PeerListenerEndpoint listenerOfOwner(BridgeSettings bridge) {
+        relaysToBridges = true;
+        Member owner = ownership.owner(engine.bridgeLogs().root(bridge));
+        return owner == null ? null : entrances.get(owner);
     }
 
     @Override

@@ -4,6 +4,7 @@ import static dev.mqttdq.config.binding.SettingsTree.dotted;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.Setting.Form;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.message.NearestName;
@@ -109,6 +110,11 @@ public final class Settings<R> {
     /** Resolves a name in snake, kebab or camel case to its key; returns an unknown name unchanged. */
     String key(String name) {
         return keys.getOrDefault(NearestName.uniform(name), name);
+    }
+
+    /** The listener serves bridges too, so its block is also accepted at the top level. */
+    String withoutShortcut(String name) {
+        return type == Configuration.class && section(name).equals(BrokerSettings.LISTENER) ? "queues." + name : name;
     }
 
     /** Whether the name is a prefix of longer keys. */

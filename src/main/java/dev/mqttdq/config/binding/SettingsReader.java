@@ -1,5 +1,6 @@
 package dev.mqttdq.config.binding;
 
+import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
@@ -46,6 +47,10 @@ public final class SettingsReader {
             "connections", "with clientid, which uses one connection",
             "proto_ver", "with a profile that supports only MQTT 3.1.1",
             "key_expression", "without is_lastvalue = true"));
+
+    /** The listener in the role of a source broker, with all defaults. */
+    public static final BrokerSettings LISTENER =
+            standIn(BrokerSettings.LISTENER).withServer(BrokerSettings.LISTENER_ADDRESS);
 
     private final Findings findings;
     private final Function<String, @Nullable String> environment;
@@ -140,6 +145,9 @@ public final class SettingsReader {
             if (value instanceof Defaults chosen) {
                 defaults = chosen;
             }
+            if (place.equals(Configuration.LOCAL_SERVER) && (raw == null || raw.equals(""))) {
+                implied.add(place);
+            }
             if (place.equals(REMOTES)) {
                 brokers.putAll(SettingsTree.map(value));
                 shadowing = brokers.put(BrokerSettings.LOCAL, BROKER.create(BrokerSettings.LOCAL, values));
@@ -221,15 +229,25 @@ public final class SettingsReader {
     private Object broker(Object name, String key, String bridge) {
         boolean shadowed = shadowing != null && name.equals(BrokerSettings.LOCAL) && key.endsWith(".remote");
         Object broker = shadowed ? shadowing : brokers.get(name);
+        if (broker == null && name.equals(BrokerSettings.LISTENER)) {
+            if (key.endsWith(".source")) {
+                return LISTENER;
+            }
+            findings.refuse(
+                    key,
+                    name,
+                    "must be a broker; to deliver to the listener's clients, declare a message queue with this source");
+        }
         if (broker == null && !findings.concern(key)) {
             Object shown = variables.getOrDefault(key, name.toString());
             String field = key.substring(bridge.length() + 1);
             findings.refuse(bridge, field + " '" + Findings.shown(shown.toString()) + "' not found in remotes config");
         }
-        return broker == null
-                ? new SettingsReader(new Findings())
-                        .read(BROKER, Map.of("server", "localhost"), "", Map.of("name", name))
-                : broker;
+        return broker == null ? standIn(name) : broker;
+    }
+
+    private static BrokerSettings standIn(Object name) {
+        return new SettingsReader(new Findings()).read(BROKER, Map.of("server", "localhost"), "", Map.of("name", name));
     }
 
     /**

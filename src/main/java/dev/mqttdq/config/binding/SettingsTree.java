@@ -122,7 +122,8 @@ public final class SettingsTree {
         if (setting != null && setting.hasItems()) {
             addItems(setting, value, values, dotted(path, key));
         } else if (value instanceof Map<?, ?> map && !map.isEmpty()) {
-            map.forEach((below, one) -> add(settings, dotted(name, String.valueOf(below)), one, values, path));
+            map.forEach((below, one) ->
+                    add(settings, settings.withoutShortcut(dotted(name, String.valueOf(below))), one, values, path));
         } else if (setting != null) {
             // An option without settings still counts as present.
             Object plain = value instanceof Map<?, ?> || setting.form() == Form.OPTION && value == null ? "" : value;
@@ -170,8 +171,8 @@ public final class SettingsTree {
                 add(below, "", section, uniform, path + "[" + sections.size() + "]");
                 sections.add(uniform);
             }
-            if (!sections.isEmpty()) {
-                values.put(setting.key(), sections);
+            if (!sections.isEmpty() && values.put(setting.key(), sections) != null) {
+                findings.refuse(path, "is set more than once");
             }
         } else if (value instanceof Map<?, ?> items) {
             items.forEach((name, item) -> addItem(setting, String.valueOf(name), item, values, path));

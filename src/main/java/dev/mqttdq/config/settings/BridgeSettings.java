@@ -23,8 +23,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param name its key in {@code bridges}
  * @param enable Whether the bridge runs. Disabling it purges its queue.
  * @param renamedFrom The bridge's previous name. It takes over the backlog on disk and the session at the source.
- * @param source The broker to subscribe to: {@code local}, or a name in <code>remotes</code>.
- * @param remote The broker to forward to: a name in <code>remotes</code>, or {@code local} if {@code source} is a remote.
+ * @param source Where messages come from: {@code local}, {@code listener}, or a name in <code>remotes</code>.
+ * @param remote The broker to forward to: a name in <code>remotes</code>, or {@code local} if that is not the {@code source}.
  * @param protoVer MQTT version for publishing: 3.1, 3.1.1 or 5.0. Only MQTT 5 can report a rejected message; with older versions, a message
  *     denied by an ACL can be lost and still count as published.
  * @param protoFallback Whether {@code proto_ver = v5} falls back to MQTT 3.1.1 if the remote does not support MQTT 5. Never with {@code

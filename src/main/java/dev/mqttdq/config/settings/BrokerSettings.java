@@ -91,6 +91,12 @@ public record BrokerSettings(
     /** The name by which bridges refer to the local broker. */
     public static final String LOCAL = "local";
 
+    /** The name of the listener as a source, unless a remote has that name. */
+    public static final String LISTENER = "listener";
+
+    /** Marks the settings that stand for the listener. No configuration can produce it. */
+    public static final ServerAddress LISTENER_ADDRESS = new ServerAddress("", 0, LISTENER);
+
     private static final String DEFAULT_PREFIX = "mqtt-dq-";
 
     public BrokerSettings {
@@ -105,6 +111,10 @@ public record BrokerSettings(
         }
     }
 
+    public boolean isListener() {
+        return broker.equals(LISTENER_ADDRESS);
+    }
+
     public boolean isLocal() {
         return name.equals(LOCAL) && shadowsLocal == null;
     }
@@ -116,11 +126,17 @@ public record BrokerSettings(
 
     /** The key of its section in the configuration. */
     public String key() {
+        if (isListener()) {
+            return "queues.listener";
+        }
         return isLocal() ? LOCAL : "remotes." + name;
     }
 
     /** Its name for use in log and error messages. */
     public String called() {
+        if (isListener()) {
+            return "the listener";
+        }
         return isLocal() ? "the local broker" : "remote '" + name + "'";
     }
 

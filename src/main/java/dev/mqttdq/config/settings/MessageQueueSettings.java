@@ -35,6 +35,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param deadLetterLimits Whether messages removed by {@code limits} or {@code data_retention_period} are dead-lettered.
  * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
  * @param renamedFrom Former name of this queue, whose messages and subscriptions it takes over.
+ * @param source Where messages come from: {@code local}, {@code listener}, or a name in <code>remotes</code>. Unset:
+ *     {@code local}, or {@code listener} for a queue that is created at runtime without a local broker.
  */
 public record MessageQueueSettings(
         String name,
@@ -76,7 +78,9 @@ public record MessageQueueSettings(
         @DefaultValue("64MB") @Min(0) long deadLetterBytes,
 
         @Pattern(regexp = NAME_PATTERN, message = NAME_RULE) @Nullable
-        String renamedFrom) {
+        String renamedFrom,
+
+        @Nullable String source) {
 
     /** How to choose the next subscriber among those with free capacity. */
     public enum DispatchStrategy {
@@ -121,6 +125,14 @@ public record MessageQueueSettings(
         return key == null
                 ? this
                 : Records.copy(MessageQueueSettings.class, this, Map.of("lastValue", true, "keyExpression", key));
+    }
+
+    public String sourceName() {
+        return source == null ? BrokerSettings.LOCAL : source;
+    }
+
+    public MessageQueueSettings withSource(String other) {
+        return Records.copy(MessageQueueSettings.class, this, Map.of("source", other));
     }
 
     /** A copy with another name. */

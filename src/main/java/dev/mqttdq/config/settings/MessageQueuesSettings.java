@@ -17,8 +17,8 @@ import org.springframework.boot.context.properties.bind.Name;
 /**
  * The settings of message queues: the {@link Options} that the REST API can change at runtime, the listener, and the declared queues.
  *
- * @param fromProperty User property in which the local broker passes the publisher's client ID ({@code message.from}).
- * @param usernameProperty User property in which the local broker passes the publisher's user name ({@code message.headers.username}).
+ * @param fromProperty User property in which the source passes the publisher's client ID ({@code message.from}).
+ * @param usernameProperty User property in which the source passes the publisher's user name ({@code message.headers.username}).
  * @param declared by name, sorted
  * @param defaults the configuration's top-level setting
  * @param untyped the declared queues that are regular only by default; an existing last-value queue keeps its type
@@ -99,9 +99,10 @@ public record MessageQueuesSettings(
     }
 
     /**
-     * The MQTT listener for consumers.
+     * The MQTT listener for publishers and consumers.
      *
-     * @param enabled Whether consumers can connect. {@code auto} opens the port once a queue exists.
+     * @param enabled Whether clients can connect. {@code auto} opens the port once a queue exists, or a bridge has
+     *     {@code source = listener}.
      * @param address IP address or host name to listen on, for both ports. Empty selects all interfaces. In a cluster, the peers must be
      *     able to reach it.
      * @param port TCP port. 0 picks a free port.

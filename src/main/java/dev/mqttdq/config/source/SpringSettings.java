@@ -3,6 +3,7 @@ package dev.mqttdq.config.source;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.NearestName;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -28,7 +29,8 @@ public final class SpringSettings {
             List.of("config-file", "data-dir", "node-name", "require-valid-config", "viewer", "kubernetes");
 
     private static final List<String> SECTIONS = Stream.concat(
-                    OTHERS.stream(), Settings.ALL.byKey().keySet().stream().map(Settings::section))
+                    Stream.concat(OTHERS.stream(), Stream.of(BrokerSettings.LISTENER)),
+                    Settings.ALL.byKey().keySet().stream().map(Settings::section))
             .distinct()
             .toList();
 

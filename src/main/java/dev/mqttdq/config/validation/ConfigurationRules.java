@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -54,6 +55,7 @@ public final class ConfigurationRules {
         rules.check(configuration.fleet());
         rules.refuseLoops();
         EngineRules.check(configuration, findings);
+        SourceRules.check(configuration, findings);
         CapacityRules.check(configuration, MemoryBudget.OF_PROCESS, findings);
         if (configuration.remotes().containsKey(BrokerSettings.LOCAL)) {
             findings.warn(
@@ -163,6 +165,9 @@ public final class ConfigurationRules {
                     bridge.site(),
                     "needs proto_ver = v5 here and in " + source.key() + ": older protocols do not carry it");
         }
+        if (source.isListener()) {
+            return;
+        }
         if (configuration.cluster().enabled()
                 && !source.isLocal()
                 && source.hasDefaultClientIdPrefix()
@@ -200,7 +205,7 @@ public final class ConfigurationRules {
                             "must be a prefix of every filter_topic, including " + filter.value()));
         }
         List<TopicFilter> overlapping = bridge.filterTopic().overlapping();
-        if (overlapping.isEmpty()) {
+        if (overlapping.isEmpty() || bridge.source().isListener()) {
             return;
         }
         String both = overlapping.get(0).value() + " and " + overlapping.get(1).value();
@@ -460,6 +465,9 @@ public final class ConfigurationRules {
             if (former != null && queues.declared().containsKey(former)) {
                 findings.refuse(path + ".renamed_from", former, "must not name a declared queue");
             }
+            Optional.ofNullable(configuration.broker(queue.sourceName()))
+                    .filter(source -> !source.isLocal())
+                    .ifPresent(this::checkReceiving);
             LikelyMistakes.ofQueue(queue, queues).forEach(warning -> findings.warn(path + "." + warning));
         });
     }

@@ -165,6 +165,8 @@ final class IneffectiveSettings {
             return List.of();
         }
         boolean subscribes = !receiving.isEmpty()
+                || configuration.queues().declared().values().stream()
+                        .anyMatch(queue -> queue.sourceName().equals(broker.name()))
                 || broker.name().equals(configuration.fleet().source());
         boolean resumes =
                 sending.stream().anyMatch(bridge -> bridge.remoteSession() == BridgeSettings.RemoteSession.PERSISTENT);

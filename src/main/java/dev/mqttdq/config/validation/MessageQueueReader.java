@@ -31,7 +31,7 @@ public final class MessageQueueReader {
             List.of(NAME, "declared", "node", "paused", "stats", "free_bytes", "warnings");
 
     /** Settings that keep their value when an update omits them. */
-    private static final List<String> LASTING = List.of("topic_filter", "is_lastvalue", "renamed_from");
+    private static final List<String> LASTING = List.of("topic_filter", "is_lastvalue", "renamed_from", "source");
 
     private static final Settings<Options> OPTIONS = new Settings<>(Options.class);
 

@@ -118,6 +118,11 @@ public final class Packets {
         return publish(publish, packetId, v5, false, null);
     }
 
+    /** With its MQTT 5 properties, which the encoder omits for an older client. */
+    public static MqttPublishMessage delivery(OutboundPublish publish, int packetId, boolean duplicate) {
+        return publish(publish, packetId, true, duplicate, null);
+    }
+
     static MqttPublishMessage publish(
             OutboundPublish publish, int packetId, boolean v5, boolean duplicate, TopicAliases.@Nullable Alias alias) {
         MqttProperties properties = PublishProperties.encode(v5 ? publish.properties() : MessageProperties.NONE);

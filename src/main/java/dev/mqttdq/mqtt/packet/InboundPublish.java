@@ -3,7 +3,10 @@ package dev.mqttdq.mqtt.packet;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.UserProperty;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,5 +40,31 @@ public record InboundPublish(
     /** @param arrivedAtMillis by the wall clock, in milliseconds since the epoch */
     public BridgeMessage message(long arrivedAtMillis) {
         return new BridgeMessage(topic, payload, qos, retain, arrivedAtMillis, properties);
+    }
+
+    /** Of the topic and the payload, to recognize a repeat. */
+    public long checksum() {
+        CRC32C crc = new CRC32C();
+        crc.update(payload);
+        return ((long) topic.hashCode() << Integer.SIZE) | crc.getValue();
+    }
+
+    /** Replaces the user properties with this key. A null value only removes them. */
+    public InboundPublish withUserProperty(String key, @Nullable String value) {
+        List<UserProperty> all = new ArrayList<>(properties.userProperties());
+        all.removeIf(property -> property.key().equals(key));
+        if (value != null) {
+            all.add(new UserProperty(key, value));
+        }
+        return new InboundPublish(
+                packetId,
+                topic,
+                payload,
+                qos,
+                retain,
+                duplicate,
+                properties.withUserProperties(all),
+                subscriptions,
+                skipped);
     }
 }

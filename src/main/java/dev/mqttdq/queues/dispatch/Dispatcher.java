@@ -346,7 +346,7 @@ public final class Dispatcher {
                     return;
                 }
                 case NO_ROOM -> ready.update(consumer);
-                case TOO_LARGE -> {
+                case TOO_LARGE, OWN_MESSAGE -> {
                     // This is no attempt, and must not postpone the retry for consumers that rejected it.
                     long wait = Math.max(
                             UNREADABLE_WAIT.toNanos(),

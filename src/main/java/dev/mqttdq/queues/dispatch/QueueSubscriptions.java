@@ -34,6 +34,11 @@ public interface QueueSubscriptions {
         /** The client's id, for logs. */
         String clientId();
 
+        /** Whether it declines the messages that its client has published. */
+        default boolean noLocal() {
+            return false;
+        }
+
         /** Its limits, for relaying from peers; null if it receives only this instance's messages. */
         default @Nullable Capacity capacity() {
             return null;
@@ -76,6 +81,8 @@ public interface QueueSubscriptions {
         /** The client's Receive Maximum is reached across its subscriptions, or its socket is not writable. */
         NO_ROOM,
         /** It exceeds the client's Maximum Packet Size (MQTT 5.0 section 3.1.2.11.4). */
-        TOO_LARGE
+        TOO_LARGE,
+        /** The client has published it, and subscribes with No Local. */
+        OWN_MESSAGE
     }
 }

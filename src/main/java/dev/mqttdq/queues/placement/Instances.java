@@ -1,5 +1,6 @@
 package dev.mqttdq.queues.placement;
 
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.egress.deadletter.DeadLetter;
@@ -53,6 +54,16 @@ public interface Instances {
 
     /** The peers that may hold messages of a queue: its owner and its former owners. */
     List<PeerListenerEndpoint> entrances(String queue);
+
+    /** Null unless a peer owns the queue and accepts connections. */
+    default @Nullable PeerListenerEndpoint listenerOfOwner(String queue) {
+        return null;
+    }
+
+    /** The same for a bridge. Only with shared storage do bridges have owners. */
+    default @Nullable PeerListenerEndpoint listenerOfOwner(BridgeSettings bridge) {
+        return null;
+    }
 
     /** Whether another instance has queues. */
     boolean haveQueues();

@@ -1,7 +1,16 @@
 package dev.mqttdq.queues.placement;
 
+import dev.mqttdq.config.settings.AccessSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.BrokerSettings.SourceProtocol;
+import dev.mqttdq.config.settings.ProfileOverrides;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.config.settings.SslSettings;
+import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.packet.Connack;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -15,7 +24,42 @@ public record PeerListenerEndpoint(ServerAddress address, List<String> certifica
     /** The prefix of the user names with which instances authenticate, one per consumer. */
     public static final String USERNAMES = "$instance/";
 
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
+
     public PeerListenerEndpoint {
         certificates = List.copyOf(certificates);
+    }
+
+    /** The settings with which to publish there. */
+    public BrokerSettings asBroker(String username) {
+        return asBroker(username, 1, 0);
+    }
+
+    /** The settings with which to consume there. */
+    BrokerSettings asBroker(String username, int window, long maxPacketBytes) {
+        boolean tls = !certificates.isEmpty();
+        return new BrokerSettings(
+                "instance",
+                address,
+                username,
+                password,
+                new SslSettings(tls, Verify.VERIFY_NONE, null, null, null, null, null, null, null),
+                AccessSettings.DIRECT,
+                null,
+                ProfileOverrides.NONE,
+                KEEP_ALIVE,
+                0,
+                BrokerSettings.LinkSettings.DEFAULT,
+                SourceProtocol.V5,
+                KEEP_ALIVE,
+                "",
+                Duration.ZERO,
+                window,
+                Math.min(maxPacketBytes, Connack.UNLIMITED.maximumPacketSize()),
+                Qos.AT_LEAST_ONCE,
+                2,
+                false,
+                null,
+                certificates);
     }
 }

@@ -1,12 +1,7 @@
 package dev.mqttdq.queues.placement;
 
-import dev.mqttdq.config.settings.AccessSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
-import dev.mqttdq.config.settings.BrokerSettings.SourceProtocol;
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
-import dev.mqttdq.config.settings.ProfileOverrides;
-import dev.mqttdq.config.settings.SslSettings;
-import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.BridgeMessage;
@@ -46,8 +41,10 @@ import java.util.function.LongSupplier;
  */
 public final class Relay implements ConnectionListener<SubscribingConnection>, MessageListener {
 
+    /** Asks the peer for No Local. The option itself cannot, because our client always sets it. */
+    public static final int NO_LOCAL_IDENTIFIER = 1;
+
     private static final long HELD_BYTES = 64L << 10;
-    private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
 
     private final QueueTopic topic;
     private final Subscriber consumer;
@@ -76,30 +73,8 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         consumer = wish.consumer();
         Network.IoThread ioThread = network.nextIoThread();
         loop = ioThread.loopOfQueue(topic.name(), "relay", nanoTime);
-        boolean tls = !entrance.certificates().isEmpty();
-        BrokerSettings other = new BrokerSettings(
-                "instance",
-                entrance.address(),
-                username,
-                entrance.password(),
-                new SslSettings(tls, Verify.VERIFY_NONE, null, null, null, null, null, null, null),
-                AccessSettings.DIRECT,
-                null,
-                ProfileOverrides.NONE,
-                KEEP_ALIVE,
-                0,
-                BrokerSettings.LinkSettings.DEFAULT,
-                SourceProtocol.V5,
-                KEEP_ALIVE,
-                "",
-                Duration.ZERO,
-                wish.capacity().window(),
-                Math.min(wish.capacity().packetSize(), Connack.UNLIMITED.maximumPacketSize()),
-                Qos.AT_LEAST_ONCE,
-                2,
-                false,
-                null,
-                entrance.certificates());
+        BrokerSettings other = entrance.asBroker(
+                username, wish.capacity().window(), wish.capacity().packetSize());
         ConnectionSettings settings = ConnectionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry())
                 .with(ConnectionOptions.DEFAULT.with(ConnectionOptions.Feature.ANNOUNCE_PACKET_LIMIT, true));
         session = SupervisedConnection.subscribing(
@@ -138,7 +113,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     public void connected(SubscribingConnection connection, Connack connack) {
         connection.subscribe(
                 topic.topic(),
-                0,
+                consumer.noLocal() ? NO_LOCAL_IDENTIFIER : 0,
                 Qos.AT_LEAST_ONCE,
                 2,
                 suback -> loop.execute(() -> {
@@ -188,7 +163,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
             if (answer == Answer.NO_ROOM) {
                 return;
             }
-            if (answer == Answer.TOO_LARGE) {
+            if (answer != Answer.SENT) {
                 next.from().refuse(next.packetId());
             } else {
                 unanswered++;

@@ -1,32 +1,53 @@
 package dev.mqttdq.queues.registry;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.binding.SettingsReader;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ClusterSettings;
+import dev.mqttdq.config.validation.SourceRules;
+import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.LocalSubscription.Instance;
 import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.key.Publisher;
+import dev.mqttdq.message.Printable;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that apply to all queues.
+ * What a queue takes from the rest of the configuration.
  *
+ * @param source null if the queue cannot subscribe at the remote that it names
  * @param instance this instance, alone or in a share group
  * @param publisher the properties that identify a message's publisher
+ * @param problem what is wrong with the source of a queue that was created at runtime
  */
-public record CommonQueueSettings(BrokerSettings local, Instance instance, Publisher publisher) {
+public record CommonQueueSettings(
+        @Nullable BrokerSettings source,
+        Instance instance,
+        Publisher publisher,
+        @Nullable String problem) {
 
-    public static CommonQueueSettings of(Configuration configuration) {
+    public static CommonQueueSettings of(Configuration configuration, QueueDefinition queue) {
+        String name = queue.settings().sourceName();
+        Optional<String> problem = SourceRules.problem(configuration, queue.settings(), queue.declared());
+        BrokerSettings broker = problem.isEmpty() ? configuration.broker(name) : null;
         ClusterSettings cluster = configuration.cluster();
         return new CommonQueueSettings(
-                configuration.local(),
+                configuration.isListener(name) ? SettingsReader.LISTENER : broker,
                 new Instance(configuration.nodeName(), cluster.enabled() ? cluster.shareGroup() : null),
                 new Publisher(
                         configuration.queues().fromProperty(),
-                        configuration.queues().usernameProperty()));
+                        configuration.queues().usernameProperty()),
+                problem.map(rule -> "its source '" + Printable.of(name) + "' " + rule)
+                        .orElse(null));
+    }
+
+    public boolean hasSession() {
+        return source != null && !source.isListener();
     }
 
     /**
@@ -34,13 +55,19 @@ public record CommonQueueSettings(BrokerSettings local, Instance instance, Publi
      * split the messages between them. The group is the same on all instances, and has no forbidden characters (MQTT 5.0 section 4.8.2).
      */
     public LocalSubscription subscription(QueueDefinition definition, SessionStore sessions) {
+        Selection wanted = Selection.of(definition.settings().topicFilter());
+        if (source == null || source.isListener()) {
+            // Without a source, the listener routes nothing to the queue, which still delivers its backlog.
+            return LocalSubscription.ofListener(
+                    ListenerSources.nameOfQueue(definition.name()), SettingsReader.LISTENER, wanted);
+        }
         String name =
                 URLEncoder.encode(definition.name(), StandardCharsets.UTF_8).replace("+", "%20");
         LocalSubscription named = LocalSubscription.of(
                 "queue." + definition.name() + "." + definition.id(),
                 null,
-                local,
-                Selection.of(definition.settings().topicFilter()),
+                source,
+                wanted,
                 new Instance(
                         instance.node(), instance.shareGroup() == null ? null : instance.shareGroup() + "." + name),
                 sessions);

@@ -94,6 +94,11 @@ public final class QueueRegistry {
         return List.copyOf(content.queues().values());
     }
 
+    /** A snapshot, which each change replaces. Do not modify it. */
+    public Map<String, QueueDefinition> byName() {
+        return content.queues();
+    }
+
     public Optional<QueueDefinition> find(String name) {
         return Optional.ofNullable(content.queues().get(name));
     }

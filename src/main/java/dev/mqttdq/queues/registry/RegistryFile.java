@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -38,7 +39,9 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class RegistryFile {
 
-    private static final int VERSION = 1;
+    /** Version 2 adds {@code source}. It is written only if that is used, so that older instances can read the rest. */
+    private static final int VERSION = 2;
+
     private static final JsonMapper JSON =
             JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
 
@@ -174,7 +177,7 @@ final class RegistryFile {
     /** Replaces the content durably, or leaves the old one on failure. */
     void write(Content content) {
         Map<String, Object> tree = new LinkedHashMap<>();
-        tree.put("version", VERSION);
+        tree.put("version", hasSources(content) ? VERSION : 1);
         if (content.options() != null) {
             tree.put("options", EffectiveConfiguration.options(content.options()));
         }
@@ -194,6 +197,15 @@ final class RegistryFile {
             }));
             known = document;
         }
+    }
+
+    private static boolean hasSources(Content content) {
+        return Stream.concat(
+                        content.queues().values().stream().map(QueueDefinition::settings),
+                        Stream.ofNullable(content.options())
+                                .map(Options::autoCreate)
+                                .flatMap(templates -> Stream.of(templates.regular(), templates.lastValue())))
+                .anyMatch(queue -> queue != null && queue.source() != null);
     }
 
     private static Map<String, Object> stored(QueueDefinition queue) {

@@ -56,7 +56,7 @@ class CommonQueueSettingsTest {
     }
 
     private LocalSubscription subscription(String queue, String id, Instance instance) {
-        CommonQueueSettings environment = new CommonQueueSettings(LOCAL, instance, new Publisher(null, null));
+        CommonQueueSettings environment = new CommonQueueSettings(LOCAL, instance, new Publisher(null, null), null);
         return environment.subscription(
                 new QueueDefinition(QueueService.regular(queue, "orders/#"), id, false),
                 new SessionStore(new DiskCatalog(directory), "sessions.properties"));

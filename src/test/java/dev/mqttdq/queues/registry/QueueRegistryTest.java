@@ -336,10 +336,23 @@ class QueueRegistryTest {
     @Test
     void refusesAFileOfALaterVersionButKeepsIt() throws Exception {
         open().create(queue("a", "t"));
-        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 1", "\"version\" : 2"));
+        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 1", "\"version\" : 3"));
 
-        assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 2", "registry.json");
+        assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 3", "registry.json");
+        assertThat(file()).content().contains("\"version\" : 3");
+    }
+
+    @Test
+    void version2HoldsSourcesAndIsWrittenOnlyForThem() throws Exception {
+        Files.createDirectories(file().getParent());
+        Files.copy(Path.of("src/test/upgrade/queue-registry-2.json"), file());
+        QueueRegistry registry = open();
+        assertThat(registry.find("direct").orElseThrow().settings().source()).isEqualTo("listener");
+
+        registry.create(queue("a", "t"));
         assertThat(file()).content().contains("\"version\" : 2");
+        registry.delete("direct");
+        assertThat(file()).content().contains("\"version\" : 1");
     }
 
     @Test

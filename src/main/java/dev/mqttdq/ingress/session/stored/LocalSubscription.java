@@ -85,6 +85,11 @@ public record LocalSubscription(
                 bridge, source, wanted, clientId, siteGroup(instance.shareGroup(), source, wanted), target);
     }
 
+    /** The listener has no session, and so no client ID. */
+    public static LocalSubscription ofListener(String name, BrokerSettings listener, Selection wanted) {
+        return new LocalSubscription(name, listener, wanted, "", null);
+    }
+
     /** For one of several bridges that subscribe with an exact client ID: each needs a session key of its own. */
     public LocalSubscription sharingClientId(SessionStore sessions) {
         if (sessions.clientIds(bridge, source.server()).contains(targetClientId)) {

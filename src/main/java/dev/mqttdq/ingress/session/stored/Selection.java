@@ -1,6 +1,7 @@
 package dev.mqttdq.ingress.session.stored;
 
 import dev.mqttdq.batch.Receipt;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.TopicFilter;
@@ -32,6 +33,15 @@ public record Selection(
     /** Accepts every matching message. */
     public static Selection of(TopicFilter filter) {
         return new Selection(new TopicFilters(List.of(filter)), TopicFilters.NONE, 0, null, false);
+    }
+
+    public static Selection of(BridgeSettings bridge) {
+        return new Selection(
+                bridge.filterTopic(), bridge.excluded(), bridge.maxHops(), bridge.site(), bridge.unbatch());
+    }
+
+    public boolean takes(String topic) {
+        return filter.matches(topic) && !excludes(topic);
     }
 
     /** Whether the configuration excludes the topic. Receipts concern only the two ends of one batched link. */

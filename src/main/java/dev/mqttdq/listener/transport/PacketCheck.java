@@ -1,24 +1,23 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.transport;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.ByteToMessageDecoder;
-import io.netty.handler.codec.mqtt.MqttMessageFactory;
 import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 
 /**
  * Rejects the malformed packets that Netty's codec accepts: invalid flags and options, properties that are misplaced, duplicated or out of
- * range, and invalid UTF-8 strings. The codec gets one complete packet at a time, and rejects oversized packets itself.
+ * range, and invalid UTF-8 strings. One instance checks the packets of one connection.
  *
  * <p>One deliberate exception: a PUBACK may have any reason code.
  */
-final class PacketCheck extends ByteToMessageDecoder {
+public final class PacketCheck {
+
+    /** Decoded, a user property takes up to 40 times its size. */
+    private static final int MAX_USER_PROPERTIES = 10_000;
 
     private static final int MQTT_5 = 5;
     private static final int USER_PROPERTY = 0x26;
@@ -46,7 +45,7 @@ final class PacketCheck extends ByteToMessageDecoder {
     }
 
     /** Signals a malformed packet. */
-    static final class Refused extends Exception {
+    public static final class Refused extends Exception {
 
         private static final long serialVersionUID = 1L;
 
@@ -59,74 +58,33 @@ final class PacketCheck extends ByteToMessageDecoder {
             this.mqtt5 = mqtt5;
         }
 
-        Disconnect reason() {
+        public Disconnect reason() {
             return reason;
         }
 
-        boolean mqtt5() {
+        public boolean mqtt5() {
             return mqtt5;
         }
     }
 
-    private final int mostBytes;
     private int level;
-    private boolean begun;
-    private boolean leftToCodec;
-    private boolean over;
 
-    /**
-     * @param mostBytes the maximum Remaining Length of a packet
-     */
-    PacketCheck(int mostBytes) {
-        this.mostBytes = mostBytes;
-    }
+    PacketCheck() {}
 
-    @Override
-    protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-        if (over) {
-            in.skipBytes(in.readableBytes());
-            return;
-        }
-        int begin = in.readerIndex();
-        if (leftToCodec || !begun && in.getUnsignedByte(begin) >> 4 != MqttMessageType.CONNECT.value()) {
-            // Not an MQTT client: pass the bytes on without waiting for a complete packet.
-            leftToCodec = true;
-            out.add(in.readRetainedSlice(in.readableBytes()));
-            return;
-        }
-        int body = begin + 1;
-        int length = 0;
-        int next = -1;
-        for (int shift = 0; next < 0 && shift < 28; shift += 7) {
-            if (body >= in.writerIndex()) {
-                return;
-            }
-            next = in.getByte(body++);
-            length |= (next & 0x7f) << shift;
-        }
-        if (next < 0 || length > mostBytes) {
-            leftToCodec = true;
-            out.add(in.readRetainedSlice(in.readableBytes()));
-        } else if (in.writerIndex() - body >= length) {
-            try {
-                check(in.getUnsignedByte(begin), in.slice(body, length));
-                begun = true;
-                out.add(in.readRetainedSlice(body - begin + length));
-            } catch (Refused refused) {
-                refuse(refused, in, out);
-            } catch (IndexOutOfBoundsException e) {
-                refuse(malformed("field length exceeds the packet"), in, out);
-            }
+    /** @param first the packet's first byte */
+    void check(int first, ByteBuf body) throws Refused {
+        try {
+            checkFields(first, body);
+        } catch (IndexOutOfBoundsException e) {
+            throw malformed("field length exceeds the packet");
         }
     }
 
-    private void refuse(Refused refused, ByteBuf in, List<Object> out) {
-        over = true;
-        in.skipBytes(in.readableBytes());
-        out.add(MqttMessageFactory.newInvalidMessage(refused));
+    Refused tooLarge(String what) {
+        return new Refused(Disconnect.PACKET_TOO_LARGE, level == MQTT_5, what);
     }
 
-    private Refused malformed(String what) {
+    Refused malformed(String what) {
         return new Refused(Disconnect.MALFORMED_PACKET, level == MQTT_5, what);
     }
 
@@ -140,7 +98,7 @@ final class PacketCheck extends ByteToMessageDecoder {
         }
     }
 
-    private void check(int first, ByteBuf in) throws Refused {
+    private void checkFields(int first, ByteBuf in) throws Refused {
         int type = first >> 4;
         int flags = first & 0xf;
         if (type == 0 || type > MqttMessageType.AUTH.value()) {
@@ -152,6 +110,10 @@ final class PacketCheck extends ByteToMessageDecoder {
             return;
         }
         if (level == 0) {
+            // MQTT 3.1 has fewer rules, but an invalid topic could not be forwarded.
+            if (kind == MqttMessageType.PUBLISH) {
+                topic(text(in));
+            }
             return;
         }
         boolean marked = kind == MqttMessageType.SUBSCRIBE
@@ -279,8 +241,12 @@ final class PacketCheck extends ByteToMessageDecoder {
             return found;
         }
         ByteBuf properties = in.readSlice(number(in));
+        int userProperties = 0;
         while (properties.isReadable()) {
             int id = number(properties);
+            if (id == USER_PROPERTY && ++userProperties > MAX_USER_PROPERTIES) {
+                throw tooLarge("more than " + MAX_USER_PROPERTIES + " user properties");
+            }
             if (id != USER_PROPERTY && !place.properties.contains(id)) {
                 throw malformed("property " + id + " is not allowed in this packet (2.2.2.2)");
             }
@@ -305,10 +271,19 @@ final class PacketCheck extends ByteToMessageDecoder {
             case 0x21, 0x22, TOPIC_ALIAS -> in.readUnsignedShort();
             case 0x02, 0x11, 0x18, 0x27 -> in.readUnsignedInt();
             case 0x0B -> number(in);
+            case 0x08 -> responseTopic(in).length();
             case 0x09, 0x16 -> bytes(in).readableBytes();
             case USER_PROPERTY -> text(in).length() + text(in).length();
             default -> text(in).length();
         };
+    }
+
+    private String responseTopic(ByteBuf in) throws Refused {
+        String topic = text(in);
+        if (topic.indexOf('#') >= 0 || topic.indexOf('+') >= 0) {
+            throw violation("a wildcard in the Response Topic (3.3.2.3.5)");
+        }
+        return topic;
     }
 
     /** A variable byte integer (1.5.5). */

@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.transport;
 
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -20,14 +20,14 @@ import org.springframework.boot.ssl.SslOptions;
  * Creates the TLS engines of connections from one SSL bundle. After a rotation, new connections use the new certificate and existing ones
  * are unaffected; an invalid update is ignored. Thread-safe.
  */
-final class TlsEngines implements Supplier<SSLEngine> {
+public final class TlsEngines implements Supplier<SSLEngine> {
 
     private static final Logger log = LoggerFactory.getLogger(TlsEngines.class);
 
     private volatile Source source;
 
     /** Uses the named bundle, which must exist and be valid, and follows its updates. */
-    TlsEngines(SslBundles bundles, String name) {
+    public TlsEngines(SslBundles bundles, String name) {
         source = Source.of(bundles.getBundle(name));
         bundles.addBundleUpdateHandler(name, renewed -> renew(name, renewed));
     }
@@ -61,7 +61,7 @@ final class TlsEngines implements Supplier<SSLEngine> {
     }
 
     /** The SHA-256 fingerprints, in hexadecimal, of the certificates that new connections may be offered. */
-    List<String> certificates() {
+    public List<String> certificates() {
         return source.certificates;
     }
 

@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,7 +19,7 @@ class PacketCheckTest {
     private static final String NAME = "0004 4d515454 ";
     private static final String CONNECT = "10 0d " + NAME + "05 02 003c 00 0000";
 
-    private final EmbeddedChannel channel = new EmbeddedChannel(new PacketCheck(1000));
+    private final EmbeddedChannel channel = new EmbeddedChannel(new PacketFramer(1000));
 
     @AfterEach
     void close() {

@@ -1,0 +1,219 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.ingress.direct.BatchResult;
+import dev.mqttdq.ingress.direct.ListenerSources;
+import dev.mqttdq.ingress.direct.PublishTarget;
+import dev.mqttdq.ingress.session.IngressState;
+import dev.mqttdq.ingress.session.IngressState.Presence;
+import dev.mqttdq.ingress.session.monitor.SourceMonitor;
+import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.ingress.session.stored.LocalSubscription;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.packet.InboundPublish;
+import dev.mqttdq.store.StorageException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The adapter for the listener as a source. There is no session to keep: while the flow is detached, the listener holds
+ * its publishers back. The listener also bounds the memory, and acknowledges.
+ */
+final class ListenerAdapter extends SourceAdapter implements PublishTarget {
+
+    /** The listener may have looked this flow up just before it was detached. */
+    private static final Duration DRAIN_POLL = Duration.ofMillis(10);
+
+    private final ListenerSources sources;
+    private final InstantSource wallClock;
+    private final EnqueueCounter enqueued;
+    private final SourceMonitor monitor;
+
+    /** The arrival time of each incomplete batch, oldest first. */
+    private final Map<BatchResult, Long> pending = Collections.synchronizedMap(new LinkedHashMap<>());
+
+    /** Guarded by this, like {@link #leaving}. */
+    private boolean started;
+
+    private boolean leaving;
+
+    ListenerAdapter(
+            LocalSubscription subscription,
+            InboundFlow.Context context,
+            EnqueueCounter enqueued,
+            SourceMonitor monitor) {
+        super(subscription, context.sessions(), context.runtime(), enqueued, monitor);
+        sources = context.flows().listenerSources();
+        wallClock = context.runtime().wallClock();
+        this.enqueued = enqueued;
+        this.monitor = monitor;
+    }
+
+    @Override
+    public boolean takes(String topic) {
+        return subscription.wanted().takes(topic);
+    }
+
+    @Override
+    public synchronized CompletableFuture<BitSet> store(List<InboundPublish> publishes) {
+        if (!started || leaving) {
+            return CompletableFuture.failedFuture(stopped());
+        }
+        long nowNanos = loop.nanoTime();
+        long arrivedAtMillis = wallClock.millis();
+        BatchResult result = new BatchResult(publishes.size());
+        pending.put(result, nowNanos);
+        result.future().whenComplete((rejected, failure) -> pending.remove(result));
+        List<Arrival> accepted = new ArrayList<>(publishes.size());
+        long bytes = 0;
+        int unacknowledged = 0;
+        for (int i = 0; i < publishes.size(); i++) {
+            InboundPublish publish = publishes.get(i);
+            if (publish.qos() != Qos.AT_MOST_ONCE) {
+                unacknowledged++;
+            }
+            if (filter.accepts(publish, false)) {
+                BridgeMessage message = publish.message(arrivedAtMillis);
+                bytes += message.weight();
+                accepted.add(new Published(this, message, result, i, nowNanos));
+            } else {
+                result.complete(i, true);
+            }
+        }
+        window.add(accepted, bytes, unacknowledged);
+        return result.future();
+    }
+
+    private static StorageException stopped() {
+        return new StorageException(StorageException.Kind.CLOSED, "it has stopped");
+    }
+
+    private record Published(
+            ListenerAdapter adapter, BridgeMessage message, BatchResult result, int index, long sinceNanos)
+            implements Arrival {
+
+        @Override
+        public @Nullable String key() {
+            return null;
+        }
+
+        @Override
+        public void stored() {
+            result.complete(index, true);
+            adapter.enqueued.stored(message, Duration.ofNanos(adapter.loop.nanoTime() - sinceNanos));
+        }
+
+        @Override
+        public void skip() {
+            result.complete(index, false);
+        }
+
+        @Override
+        public void failed(StorageException reason) {
+            if (reason.kind() == StorageException.Kind.TOO_LARGE) {
+                adapter.enqueued.warn(message.topic(), reason.getMessage());
+                skip();
+            } else {
+                result.fail(reason);
+            }
+        }
+    }
+
+    @Override
+    public synchronized IngressState state() {
+        List<SourceWarning> warnings = Stream.concat(
+                        sources.warning(loop.nanoTime()).stream(), monitor.warnings().stream())
+                .toList();
+        if (leaving) {
+            boolean idle = pending.isEmpty();
+            return new IngressState(
+                    true,
+                    false,
+                    idle ? null : "published messages are still being stored",
+                    idle ? Presence.LEFT : Presence.LEAVING,
+                    warnings);
+        }
+        boolean open = started && sources.isPortOpen();
+        return new IngressState(
+                open,
+                open,
+                open && filter.isLooping() ? MessageFilter.LOOP_PROBLEM : sources.portProblem(),
+                Presence.STAYING,
+                warnings);
+    }
+
+    /** The listener routes by the configuration, so it has been waiting for this flow already. */
+    @Override
+    public CompletableFuture<Void> subscribed() {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public synchronized void leave() {
+        leaving = true;
+        updateAttachment();
+    }
+
+    @Override
+    public synchronized void stay() {
+        leaving = false;
+        updateAttachment();
+    }
+
+    private void updateAttachment() {
+        if (started && !leaving) {
+            sources.attach(subscription.bridge(), this);
+        } else {
+            sources.detach(subscription.bridge(), this);
+        }
+    }
+
+    @Override
+    protected synchronized void doStart() {
+        monitor.clearConditions();
+        started = true;
+        updateAttachment();
+        scheduleCheck();
+    }
+
+    private void scheduleCheck() {
+        loop.schedule(CHECK_INTERVAL, () -> {
+            List.copyOf(pending.values()).stream().findFirst().ifPresent(this::warnIfSlow);
+            if (isRunning()) {
+                scheduleCheck();
+            }
+        });
+    }
+
+    @Override
+    void drain(Duration timeout) throws InterruptedException {
+        sources.detach(subscription.bridge(), this);
+        window.setInterval(Duration.ZERO);
+        CompletableFuture<Void> idle = new CompletableFuture<>();
+        loop.schedule(
+                DRAIN_POLL,
+                () -> CompletableFuture.allOf(List.copyOf(pending.keySet()).stream()
+                                .map(BatchResult::future)
+                                .toArray(CompletableFuture<?>[]::new))
+                        .whenComplete((done, failure) -> idle.complete(null)));
+        loop.await(idle, timeout);
+    }
+
+    /** What is still unstored may never get an outcome, so its publishers have to send it again. */
+    @Override
+    protected synchronized void doStop() {
+        started = false;
+        updateAttachment();
+        window.setInterval(Duration.ZERO);
+        List.copyOf(pending.keySet()).forEach(result -> result.fail(stopped()));
+    }
+}

@@ -1,0 +1,100 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.ingress.session.IngressState;
+import dev.mqttdq.ingress.session.monitor.SourceMonitor;
+import dev.mqttdq.ingress.session.stored.LocalSubscription;
+import dev.mqttdq.ingress.session.stored.SessionStore;
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.mqtt.client.ClientRuntime;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.integration.endpoint.MessageProducerSupport;
+import org.springframework.messaging.support.GenericMessage;
+
+/**
+ * The Spring Integration endpoint at the start of an {@link InboundFlow}: filters the messages of a source, and passes
+ * them on in batches. Any thread may call, except where a method says otherwise.
+ */
+public abstract class SourceAdapter extends MessageProducerSupport {
+
+    static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+
+    private static final Logger log = LoggerFactory.getLogger(SourceAdapter.class);
+
+    final LocalSubscription subscription;
+    final EventLoop loop;
+    final MessageFilter filter;
+    final CommitWindow window;
+
+    private final RepeatedWarning slowStorage;
+    private volatile Duration enqueueTimeout = Duration.ofSeconds(5);
+
+    SourceAdapter(
+            LocalSubscription subscription,
+            SessionStore store,
+            ClientRuntime runtime,
+            EnqueueCounter enqueued,
+            SourceMonitor monitor) {
+        this.subscription = subscription;
+        loop = runtime.loop();
+        slowStorage = new RepeatedWarning(loop::nanoTime);
+        filter = new MessageFilter(subscription, store, enqueued, monitor, runtime);
+        window = new CommitWindow(
+                loop,
+                subscription.source().receiveMaximum(),
+                batch -> sendMessage(new GenericMessage<>(new Arrival.Batch(batch))));
+    }
+
+    public abstract IngressState state();
+
+    /** Completes once no later message is missed. */
+    public abstract CompletableFuture<Void> subscribed();
+
+    /**
+     * Stops taking new messages, and stores those that the source still holds. {@link IngressState#presence} reports the
+     * progress. It may be called before the start, and repeatedly.
+     */
+    public abstract void leave();
+
+    /** Cancels {@link #leave} at any stage. */
+    public abstract void stay();
+
+    /** Stops reading for good, and waits until all received messages are stored. Never call it on the loop. */
+    abstract void drain(Duration timeout) throws InterruptedException;
+
+    /** Topics are spread over partitions, so they do not keep their order among each other. Call it before the start. */
+    public void expectSeveralPartitions() {
+        filter.expectSeveralPartitions();
+    }
+
+    /**
+     * Applies the settings that need no new session.
+     *
+     * @param enqueueTimeout how long a message may wait for storage before a warning is logged
+     * @param storeQos0 whether QoS 0 messages are stored; evaluated for each of them
+     */
+    public void reconfigure(Duration enqueueTimeout, BooleanSupplier storeQos0) {
+        this.enqueueTimeout = enqueueTimeout;
+        filter.storeQos0If(storeQos0);
+    }
+
+    /** Collects messages for up to this long before they are stored. Call it before the start. */
+    public void setCommitInterval(Duration interval) {
+        window.setInterval(interval);
+    }
+
+    void warnIfSlow(long sinceNanos) {
+        Duration waited = Duration.ofNanos(loop.nanoTime() - sinceNanos);
+        if (waited.compareTo(enqueueTimeout) >= 0) {
+            slowStorage.warn(suppressed -> log.warn(
+                    "mqtt_dq_enqueue_timeout: bridge={} a message has waited {} ms for the disk; it is not lost and is"
+                            + " acknowledged when it is stored",
+                    subscription.bridge(),
+                    waited.toMillis()));
+        }
+    }
+}

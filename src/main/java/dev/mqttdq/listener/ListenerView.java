@@ -1,0 +1,59 @@
+package dev.mqttdq.listener;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import tools.jackson.databind.annotation.JsonNaming;
+
+/**
+ * The state of this instance's listener.
+ *
+ * @param port Absent while the listener is closed
+ * @param problem Why it is closed although it is enabled
+ * @param connectionCount All authenticated connections, of which the list may be a part
+ * @param refusedPublishes Since the start
+ * @param lastRefusal Of any client, connected or not
+ * @param connections By user name and client ID
+ */
+@JsonNaming(SnakeCaseStrategy.class)
+@JsonInclude(JsonInclude.Include.NON_NULL)
+public record ListenerView(
+        @Nullable Integer port,
+        @Nullable String problem,
+        int connectionCount,
+        long refusedPublishes,
+        @Nullable LastRefusal lastRefusal,
+        List<Connection> connections) {
+
+    /**
+     * @param username Absent for an anonymous client
+     * @param published Messages received on this connection
+     * @param publishRate Per second, over the last ten seconds
+     * @param consumed Deliveries that it has acknowledged or rejected
+     * @param consumeRate Per second, over the last ten seconds
+     * @param unstored Its messages that wait for storage
+     * @param throttled Whether backpressure pauses reading
+     */
+    @JsonNaming(SnakeCaseStrategy.class)
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    public record Connection(
+            String clientid,
+            @Nullable String username,
+            String address,
+            Instant since,
+            long published,
+            double publishRate,
+            long consumed,
+            double consumeRate,
+            int unstored,
+            boolean throttled,
+            List<String> subscriptions,
+            @Nullable LastRefusal lastRefusal) {}
+
+    /** @param topic Of the message or subscription; absent if the packet could not be read */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    public record LastRefusal(
+            Instant at, String clientid, @Nullable String topic, String reason) {}
+}

@@ -1,0 +1,101 @@
+package dev.mqttdq.listener;
+
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.catalog.Catalog;
+import dev.mqttdq.store.catalog.VersionedProperties;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Properties;
+import java.util.function.IntPredicate;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Chooses the packet IDs of the deliveries to one client, over all its connections. Clients acknowledge a job on
+ * whichever connection is open when it is done, even after a clean start or our restart. Such a PUBACK must not match
+ * another message. So an ID that was in flight at a disconnect is retired, and each run of the service has its own
+ * range of IDs. Thread-safe.
+ */
+final class PacketIds {
+
+    static final int RANGES = 16;
+    static final int RANGE_SIZE = DeliveryWindow.LARGEST / RANGES;
+
+    private static final Logger log = LoggerFactory.getLogger(PacketIds.class);
+    private static final String KEY = "listener.properties";
+    private static final String RANGE = "packet_id_range";
+    private static final int VERSION = 1;
+    private static final int MIN_RETIRED = 1_000;
+
+    private final int firstId;
+
+    /** By position, which is the distance from {@link #firstId}. */
+    private BitSet retired = new BitSet(0);
+
+    /** The generation before, so that at least the last {@link #MIN_RETIRED} are remembered. */
+    private BitSet retiredEarlier = new BitSet(0);
+
+    private int position;
+
+    /** Grows beyond the range only for a client with thousands of messages in flight. */
+    private int span = RANGE_SIZE;
+
+    /** @param position where to start in the range; random, because instances of a cluster may have the same range */
+    PacketIds(int range, int position) {
+        firstId = range * RANGE_SIZE + 1;
+        this.position = position;
+    }
+
+    /** Returns the range after that of the last run, and stores it. Blocks. */
+    static int nextRange(Catalog catalog, RandomGenerator random) {
+        // Releases without ranges count from 1.
+        int range = 1 + random.nextInt(RANGES - 1);
+        try {
+            Properties stored = VersionedProperties.read(catalog, KEY, VERSION).properties();
+            String last = stored.getProperty(RANGE, "");
+            if (last.matches("\\d{1,2}")) {
+                range = (Integer.parseInt(last) + 1) % RANGES;
+            }
+            stored.setProperty(RANGE, Integer.toString(range));
+            new VersionedProperties(VERSION, stored).write(catalog, KEY);
+        } catch (StorageException e) {
+            // Consumers must be able to empty a full disk.
+            log.warn(
+                    "Queue listener: cannot store its range of packet IDs: {}; the next start may use the same",
+                    e.getMessage());
+        }
+        return range;
+    }
+
+    /** Returns 0 if none is free. */
+    synchronized int next(IntPredicate inFlight) {
+        for (int tried = 0; tried < span || widen(); tried++) {
+            int candidate = position % span;
+            position = candidate + 1;
+            int id = (firstId - 1 + candidate) % DeliveryWindow.LARGEST + 1;
+            if (!retired.get(candidate) && !retiredEarlier.get(candidate) && !inFlight.test(id)) {
+                return id;
+            }
+        }
+        return 0;
+    }
+
+    private boolean widen() {
+        position = span;
+        span = Math.min(DeliveryWindow.LARGEST, span + RANGE_SIZE);
+        return span > position;
+    }
+
+    /** They stay retired even after a PUBACK, because a message that was sent twice is acknowledged twice. */
+    synchronized void retire(Collection<Integer> ids) {
+        if (retired.cardinality() >= MIN_RETIRED) {
+            retiredEarlier = retired;
+            retired = new BitSet(0);
+        }
+        // The limit leaves IDs to use, whatever the window is.
+        ids.stream()
+                .limit(DeliveryWindow.LARGEST / 3)
+                .forEach(id -> retired.set(Math.floorMod(id - firstId, DeliveryWindow.LARGEST)));
+    }
+}

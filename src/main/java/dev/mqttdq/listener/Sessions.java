@@ -1,0 +1,89 @@
+package dev.mqttdq.listener;
+
+import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/**
+ * The sessions of connected clients, and of a bounded number of disconnected ones. Confined to the listener's thread.
+ */
+final class Sessions {
+
+    /** Clients with a clean session are remembered too, but cannot evict those that rely on theirs. */
+    private static final int MAX_ENDED = 1_000;
+
+    private final int maxOffline;
+    private final RandomGenerator random;
+    private final Map<ClientName, Session> all = new LinkedHashMap<>();
+
+    /** Both in the order of disconnection. */
+    private final Set<Session> offline = new LinkedHashSet<>();
+
+    private final Set<Session> ended = new LinkedHashSet<>();
+
+    /** The clients of a user that send no client ID cannot be told apart, so they share their packet IDs. */
+    private final Map<ClientName, PacketIds> ofUnnamed = new HashMap<>();
+
+    private volatile int packetIdRange;
+
+    Sessions(int maxOffline, RandomGenerator random) {
+        this.maxOffline = maxOffline;
+        this.random = random;
+    }
+
+    /** Any thread may call, before the first connection. */
+    void usePacketIdRange(int range) {
+        packetIdRange = range;
+    }
+
+    /**
+     * Returns the client's session, after closing its earlier connection (MQTT 5.0 section 3.1.4).
+     *
+     * @param assigned whether the listener has chosen the client ID
+     */
+    Session takeOver(ClientName name, boolean assigned, ListenerContext context) {
+        Session session = all.computeIfAbsent(
+                name,
+                any -> new Session(
+                        name,
+                        assigned
+                                ? ofUnnamed.computeIfAbsent(new ClientName(name.username(), ""), user -> newPacketIds())
+                                : newPacketIds(),
+                        context));
+        session.ifConnected(client -> client.disconnect(Disconnect.SESSION_TAKEN_OVER));
+        offline.remove(session);
+        ended.remove(session);
+        return session;
+    }
+
+    private PacketIds newPacketIds() {
+        return new PacketIds(packetIdRange, random.nextInt(PacketIds.RANGE_SIZE));
+    }
+
+    /** @param needed whether it can be resumed, or may still acknowledge a delivery */
+    void disconnected(Session session, boolean needed) {
+        boolean keep = needed || session.publishes().unstored() > 0;
+        Set<Session> group = keep ? offline : ended;
+        group.add(session);
+        if (group.size() > (keep ? maxOffline : MAX_ENDED)) {
+            Session oldest = group.iterator().next();
+            group.remove(oldest);
+            all.remove(oldest.name());
+            oldest.publishWill();
+        }
+    }
+
+    List<Session> all() {
+        return List.copyOf(all.values());
+    }
+
+    void forEachConnection(Consumer<ClientHandler> action) {
+        all().forEach(session -> session.ifConnected(action));
+    }
+}

@@ -1,0 +1,191 @@
+package dev.mqttdq.listener.publish;
+
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.ingress.direct.ListenerSources;
+import dev.mqttdq.ingress.direct.PublishTarget;
+import dev.mqttdq.ingress.session.stored.Selection;
+import dev.mqttdq.key.Publisher;
+import dev.mqttdq.mqtt.ConnectionSettings;
+import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.queues.placement.Instances;
+import dev.mqttdq.queues.placement.PeerListenerEndpoint;
+import dev.mqttdq.queues.registry.QueueDefinition;
+import dev.mqttdq.queues.registry.QueueRegistry;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes by the active configuration and the queue registry, not by what is running. A bridge that is starting, being
+ * rebuilt or owned by a peer therefore never misses a message. Confined to the listener's thread.
+ */
+public final class ConfiguredRouting implements Routing {
+
+    private final Supplier<Configuration> configurations;
+    private final QueueRegistry registry;
+    private final ListenerSources sources;
+    private final Instances instances;
+    private final Network network;
+    private final LongSupplier nanoTime;
+    private final Map<Destination, Forwarder> forwarders = new HashMap<>();
+    private volatile Table table;
+
+    private record Table(
+            Configuration configuration,
+            Map<String, QueueDefinition> queues,
+            Map<Destination, Selection> selections,
+            boolean hasLocalBroker) {
+
+        static Table of(Configuration configuration, Map<String, QueueDefinition> queues) {
+            Map<Destination, Selection> selections = new LinkedHashMap<>();
+            configuration
+                    .listenerBridges()
+                    .forEach(bridge -> selections.put(
+                            new Destination(Destination.Kind.BRIDGE, bridge.name()), Selection.of(bridge)));
+            queues.forEach((name, queue) -> {
+                if (configuration.isListener(queue.settings().sourceName())) {
+                    selections.put(
+                            new Destination(Destination.Kind.QUEUE, name),
+                            Selection.of(queue.settings().topicFilter()));
+                }
+            });
+            return new Table(
+                    configuration,
+                    queues,
+                    selections,
+                    configuration.hasLocalBroker(queues.values().stream()
+                            .map(QueueDefinition::settings)
+                            .toList()));
+        }
+    }
+
+    public ConfiguredRouting(
+            Supplier<Configuration> configurations,
+            QueueRegistry registry,
+            ListenerSources sources,
+            Instances instances,
+            Network network,
+            LongSupplier nanoTime) {
+        this.configurations = configurations;
+        this.registry = registry;
+        this.sources = sources;
+        this.instances = instances;
+        this.network = network;
+        this.nanoTime = nanoTime;
+        table = Table.of(configurations.get(), registry.byName());
+    }
+
+    /** Forwarders call it too, from their own threads. */
+    @SuppressWarnings("ReferenceEquality") // Each change installs a new instance.
+    private Table table() {
+        Configuration configuration = configurations.get();
+        Map<String, QueueDefinition> queues = registry.byName();
+        Table current = table;
+        if (current.configuration != configuration || current.queues != queues) {
+            current = Table.of(configuration, queues);
+            table = current;
+        }
+        return current;
+    }
+
+    @Override
+    public List<Destination> destinations(String topic) {
+        Table current = table();
+        List<Destination> found = new ArrayList<>(1);
+        current.selections.forEach((destination, selection) -> {
+            if (selection.takes(topic)) {
+                found.add(destination);
+            }
+        });
+        return found.isEmpty() && current.hasLocalBroker ? List.of(Destination.LOCAL_BROKER) : found;
+    }
+
+    @Override
+    public @Nullable PublishTarget target(Destination destination, boolean mayRelay) {
+        PublishTarget here = switch (destination.kind()) {
+            case BRIDGE -> sources.ofBridge(destination.name());
+            case QUEUE -> sources.ofQueue(destination.name());
+            case BROKER -> null;
+        };
+        if (here != null || !mayRelay) {
+            return here;
+        }
+        Forwarder known = forwarders.get(destination);
+        if (known != null && !known.isClosed()) {
+            return known;
+        }
+        forwarders.values().removeIf(Forwarder::isClosed);
+        ConnectionSettings settings = connection(destination);
+        if (settings == null) {
+            return null;
+        }
+        Forwarder created = new Forwarder(settings, () -> settings.equals(connection(destination)), network, nanoTime);
+        forwarders.put(destination, created);
+        return created;
+    }
+
+    /** To the local broker, or to the peer that owns a bridge or queue; null if there is none. */
+    private @Nullable ConnectionSettings connection(Destination destination) {
+        Table current = table();
+        Configuration configuration = current.configuration;
+        if (destination.equals(Destination.LOCAL_BROKER)) {
+            BrokerSettings local = configuration.local();
+            if (!current.hasLocalBroker || local.address() == null) {
+                return null;
+            }
+            String clientId = local.clientidPrefix() + "queue-listener-" + configuration.nodeName();
+            return ConnectionSettings.ofPublisher(local, local.protoVer(), clientId, local.keepalive())
+                    .negotiatingVersion();
+        }
+        if (!current.selections.containsKey(destination)) {
+            return null;
+        }
+        PeerListenerEndpoint owner = destination.kind() == Destination.Kind.QUEUE
+                ? instances.listenerOfOwner(destination.name())
+                : instances.listenerOfOwner(
+                        Objects.requireNonNull(configuration.bridges().get(destination.name())));
+        if (owner == null) {
+            return null;
+        }
+        BrokerSettings peer = owner.asBroker(destination.username());
+        // Two instances with one name must not disconnect each other.
+        String clientId = configuration.nodeName() + "-" + Integer.toHexString(network.runId());
+        return ConnectionSettings.ofPublisher(peer, ProtocolVersion.V5, clientId, peer.keepalive());
+    }
+
+    @Override
+    public int maxPacketBytes() {
+        return (int) configurations.get().local().packetLimit();
+    }
+
+    @Override
+    public Publisher identityProperties() {
+        MessageQueuesSettings queues = configurations.get().queues();
+        return new Publisher(queues.fromProperty(), queues.usernameProperty());
+    }
+
+    @Override
+    public void reportUnrouted(String topic) {
+        sources.unrouted(topic, nanoTime.getAsLong());
+    }
+
+    @Override
+    public void reportPort(boolean open, @Nullable String problem) {
+        sources.portChanged(open, problem);
+    }
+
+    @Override
+    public void close() {
+        forwarders.values().forEach(Forwarder::close);
+        forwarders.clear();
+    }
+}

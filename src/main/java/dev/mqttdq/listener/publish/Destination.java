@@ -1,0 +1,44 @@
+package dev.mqttdq.listener.publish;
+
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.queues.placement.PeerListenerEndpoint;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Something that takes published messages.
+ *
+ * @param name of the bridge or queue
+ */
+public record Destination(Kind kind, String name) {
+
+    public static final Destination LOCAL_BROKER = new Destination(Kind.BROKER, BrokerSettings.LOCAL);
+
+    public enum Kind {
+        BRIDGE,
+        QUEUE,
+        BROKER
+    }
+
+    /** The user name under which an instance publishes to this destination alone. */
+    public String username() {
+        return PeerListenerEndpoint.USERNAMES + kind + "/" + name;
+    }
+
+    /** Reverses {@link #username}; null for any other user. */
+    public static @Nullable Destination ofUsername(@Nullable String username) {
+        for (Kind kind : List.of(Kind.BRIDGE, Kind.QUEUE)) {
+            String prefix = new Destination(kind, "").username();
+            if (username != null && username.startsWith(prefix)) {
+                return new Destination(kind, username.substring(prefix.length()));
+            }
+        }
+        return null;
+    }
+
+    @Override
+    public String toString() {
+        return kind.name().toLowerCase(Locale.ROOT) + " " + name;
+    }
+}
