@@ -125,7 +125,7 @@ configCheck:
 
 # Message queues. Declare queues, users and ACL rules in config.
 queues:
-  # The MQTT port for queue consumers.
+  # The MQTT port for queue consumers, and for devices that publish to a bridge or queue with source = listener.
   listener:
     # Opens the port and creates its Service. If false, queues store messages but cannot be consumed.
     enabled: false

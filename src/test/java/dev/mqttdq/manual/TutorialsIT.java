@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,6 +67,27 @@ class TutorialsIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
+    void directPublishing() throws Exception {
+        try (Mosquitto cloud = Mosquitto.started();
+                UserShell shell = shell()) {
+            ports.put("1883", cloud.port());
+            ManualPage page = withFreePorts("docs/bridges/direct-publishing.md");
+            Files.writeString(
+                    directory.resolve("direct.conf"),
+                    page.blocks("hocon").get(0).replace("broker.example.com", "localhost") + "listener.port = "
+                            + port("1884"));
+            shell.startJobs(page.blocks("sh").get(0));
+            awaitMetric("mqtt_dq_bridge_local_connected", 1);
+
+            assertThat(shell.run(page.blocks("sh").get(1)))
+                    .isEqualTo(page.blocks("text").get(0));
+            awaitMetric("emqx_bridge_mqtt_dq_bridge_publish_total", 1);
+        }
+    }
+
+    @Test
     void queueQuickStart() throws Exception {
         try (Mosquitto broker = Mosquitto.started();
                 UserShell shell = shell()) {
@@ -79,8 +101,7 @@ class TutorialsIT {
     @Test
     @RequiresPrograms("node")
     void mqttJsConsumer() throws Exception {
-        Path modules = Path.of("src/test/ui/node_modules").toAbsolutePath();
-        Programs.assumeInstalled(Files.isDirectory(modules.resolve("mqtt")), "MQTT.js");
+        Path modules = Programs.mqttJsModules();
         Path link = Files.createSymbolicLink(directory.resolve("node_modules"), modules);
         try {
             consume("js", "consumer.mjs", "");
@@ -91,12 +112,7 @@ class TutorialsIT {
 
     @Test
     void pahoConsumer() throws Exception {
-        // A distribution's package is visible only to its own Python, which may not be the first on the PATH.
-        boolean onPath = Programs.succeeds("python3", "-c", "import paho.mqtt");
-        Programs.assumeInstalled(
-                onPath || Programs.succeeds("/usr/bin/python3", "-c", "import paho.mqtt"), "paho-mqtt");
-
-        consume("python", "consumer.py", onPath ? "" : "PATH=/usr/bin:$PATH\n");
+        consume("python", "consumer.py", "PATH=" + Programs.pythonWithPaho().getParent() + ":$PATH\n");
     }
 
     @Test

@@ -63,4 +63,19 @@ public final class Programs {
         }
         return reason;
     }
+
+    /** A Python with paho-mqtt 2: that of {@code .ci/install}, or the one on the PATH. */
+    public static Path pythonWithPaho() throws IOException, InterruptedException {
+        Path python = find("/opt/mqtt-dq-ci/python/bin/python3").orElseGet(() -> require("python3"));
+        assumeInstalled(succeeds(python.toString(), "-c", "import paho.mqtt.enums"), "paho-mqtt 2");
+        return python;
+    }
+
+    /** The directory {@code node_modules} with MQTT.js. */
+    public static Path mqttJsModules() {
+        require("node");
+        Path modules = Path.of("src/test/ui/node_modules").toAbsolutePath();
+        assumeInstalled(Files.isDirectory(modules.resolve("mqtt")), "MQTT.js");
+        return modules;
+    }
 }
