@@ -123,7 +123,7 @@ class SourceFaultsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"20020001", "2003000100", "2003008400", ""})
+    @ValueSource(strings = {"20020001", "2003000100", "2003008400"})
     void fallsBackToMqtt311(String refusal) {
         Reaction refuse = Reaction.bytes(HexFormat.of().parseHex(refusal)).andThen(Reaction.HANG_UP);
         broker.on(

@@ -14,7 +14,6 @@ import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
-import dev.mqttdq.mqtt.client.TakeoverDetector;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
@@ -45,7 +44,6 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private final SessionDrain drain;
     private final SupervisedConnection supervisor;
     private final GrantChecks checks;
-    private final TakeoverDetector takeovers;
     private final ResumedBacklog backlog = new ResumedBacklog();
     private final CompletableFuture<Void> subscribed = new CompletableFuture<>();
 
@@ -73,7 +71,6 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         subscriber = new FilterSubscriber(subscription, context, intake, grants);
         drain = new SessionDrain(subscription, context.store(), intake, this::drained);
         checks = new GrantChecks(subscription, context.monitor());
-        takeovers = new TakeoverDetector(subscription.wireClientId());
         Network network = context.runtime().network();
         supervisor = SupervisedConnection.subscribing(
                         new ConnectionLog(subscription.bridge(), loop::nanoTime),
@@ -246,7 +243,6 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         if (connack.sessionPresent()) {
             backlog.resumed(loop.nanoTime());
         }
-        takeovers.connected(loop.nanoTime());
         checks.connected(connack, context.store().exists(subscription));
         context.store()
                 .recordProtocol(subscription.clientId(), connack.features().version());
@@ -264,12 +260,11 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         disconnects++;
         backlog.disconnected(intake.arrivals());
         subscriber.disconnected(reason);
-        takeovers.disconnected(reason, false, loop.nanoTime());
         grants.suspend();
-        String conflict = takeovers.conflict(loop.nanoTime());
+        String conflict = supervisor.clientIdConflict();
         checks.clientIdConflict(conflict);
         endRound();
-        String problem = Objects.requireNonNullElse(conflict, String.valueOf(reason.getMessage()));
+        String problem = Objects.requireNonNullElse(conflict, supervisor.describe(reason));
         publishState(false, false, phase.isDrained() ? null : problem);
         if (context.dropWatch().disconnected()) {
             connectNow();
@@ -337,7 +332,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                     .recordConnectionLimit(
                             subscription, context.runtime().network().allowsOneConnection(subscription.source()));
         }
-        checks.clientIdConflict(takeovers.conflict(loop.nanoTime()));
+        checks.clientIdConflict(supervisor.clientIdConflict());
         checks.blockedBy(round == null ? List.of() : round.connection().blockedBy());
         if (round != null) {
             context.dropWatch().check();
