@@ -22,6 +22,7 @@ import org.springframework.context.Lifecycle;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.core.SpringProperties;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.integration.context.IntegrationContextUtils;
 
 /**
  * Starts the stores, sources and listener before the web server, security and Actuator are created, because a source
@@ -71,12 +72,16 @@ final class ServiceContext extends AnnotationConfigServletWebServerApplicationCo
     }
 
     private void startDataPath() {
+        // Spring Integration's channels refuse messages until this bean runs.
+        startEarly(IntegrationContextUtils.APPLICATION_RUNNING_CONTROLLER_BEAN_NAME);
 
         // Creating these beans attaches the topic counts, and puts a new replica in standby.
         getBean(TrafficMonitor.class);
         if (containsBean("replica")) {
             getBean("replica");
         }
+        // The engine has accepted the data directory by now, so the node name can be stored before it is used.
+        startEarly("configurationSaving");
         // A shared connection needs its will before it opens.
         startEarly("statusMessages");
         startEarly("bridgeManager");

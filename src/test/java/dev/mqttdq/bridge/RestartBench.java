@@ -18,6 +18,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -48,6 +49,7 @@ final class RestartBench {
     }
 
     public static void main(String[] args) throws Exception {
+        Awaitility.setDefaultTimeout(Duration.ofMinutes(2));
         List<Launch> launches =
                 args.length > 0 ? Stream.of(args).map(Launch::valueOf).toList() : List.of(Launch.LAUNCHER, Launch.JAR);
         System.out.println("| Event | Launch | Start to first stored message | Lost |\n|---|---|---:|---:|");
@@ -108,7 +110,6 @@ final class RestartBench {
         long startNanos = System.nanoTime();
         int logged = local.log().length();
         await().pollInterval(Duration.ofMillis(25))
-                .atMost(Duration.ofMinutes(2))
                 .until(() -> local.log().indexOf("Received PUBACK from", logged) >= 0);
         return Duration.ofNanos(System.nanoTime() - startNanos);
     }

@@ -9,6 +9,7 @@ import dev.mqttdq.testkit.ScriptedPeer;
 import dev.mqttdq.testkit.ServiceProcess;
 import io.netty.handler.codec.mqtt.MqttMessageType;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -32,7 +33,7 @@ class StartOrderIT {
                 local.server = "%s"
                 remotes.cloud.server = "%s"
                 bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
-                queues { listener.enabled = false, declare.jobs.topic_filter = "jobs/#" }
+                queues { listener.enabled = false, declare.jobs.topic_filter = "a/#" }
                 """.formatted(local.address(), remote.address()));
     }
 
@@ -43,17 +44,26 @@ class StartOrderIT {
     }
 
     @Test
-    void theSessionsOutlastTheWebServer() {
+    void messagesFlowBeforeTheWebServerStartsAndSessionsEndAfterIt() {
         List<Boolean> webServerOpen = new CopyOnWriteArrayList<>();
         Reaction record = exchange -> webServerOpen.add(Ports.accepts(builder.port()));
-        local.on(MqttMessageType.CONNECT, record.andThen(Reaction.ANSWER));
+        // A QoS 1 message for the topic "a", as from a resumed session.
+        local.on(
+                MqttMessageType.CONNECT,
+                Reaction.ANSWER.andThen(Reaction.bytes(HexFormat.of().parseHex("3206000161000100"))));
+        local.on(MqttMessageType.PUBACK, record);
+        remote.on(MqttMessageType.PUBLISH, record.andThen(Reaction.ANSWER));
         local.on(MqttMessageType.DISCONNECT, record.andThen(Reaction.HANG_UP));
 
         try (ServiceProcess service = builder.start().awaitReady()) {
             service.terminate();
+            assertThat(service.log()).doesNotContain("ERROR", "reconnected");
         }
 
-        await().untilAsserted(() -> assertThat(webServerOpen).containsExactly(false, false, false, false));
+        await().untilAsserted(() -> assertThat(webServerOpen)
+                .as("two acknowledgements, one delivery and two disconnects")
+                .hasSize(5)
+                .containsOnly(false));
     }
 
     @Test
