@@ -46,6 +46,8 @@ class BridgeConfiguration {
             MeterRegistry meters,
             LongSupplier nanoTime,
             Network network) {
+        network.storeVersionsIn(
+                new StoredVersions(engine.catalog(), network.platform().blockingTasks()));
         BridgeContext context = new BridgeContext(
                 queues::begin,
                 engine,
