@@ -873,6 +873,36 @@
       </build>
     </profile>
     <profile>
+      <!-- Mutation tests of the classes that acknowledge, settle, evict, park and dispatch. Not part of CI. -->
+      <id>mutation</id>
+      <properties>
+        <targetClasses>dev.mqttdq.ingress.AckSequence*,dev.mqttdq.egress.retry.*,dev.mqttdq.egress.feed.ParkedTopics*,dev.mqttdq.egress.feed.PartitionFeed,dev.mqttdq.mqtt.connection.PublishWindow*,dev.mqttdq.store.partition.LimitEnforcer,dev.mqttdq.store.partition.PendingSettlements,dev.mqttdq.queues.dispatch.Dispatcher</targetClasses>
+        <targetTests>*.AckSequenceTest,dev.mqttdq.egress.*Test,*.PublishWindowTest,dev.mqttdq.store.partition.*Test,*.DispatcherTest,*.QueueLimitScenariosTest</targetTests>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>1.30.2</version>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>1.2.3</version>
+              </dependency>
+            </dependencies>
+            <configuration>
+              <parseSurefireConfig>false</parseSurefireConfig>
+              <excludedGroups>slow,system</excludedGroups>
+              <outputFormats>HTML,CSV</outputFormats>
+              <jvmArgs>-Xmx1g,-Djunit.jupiter.execution.parallel.enabled=false</jvmArgs>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- The demonstration of the README, and no more than it runs: without the SBOM and the tests. -->
       <id>demo</id>
       <properties>

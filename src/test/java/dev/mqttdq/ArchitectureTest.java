@@ -156,6 +156,13 @@ class ArchitectureTest {
                         slice -> List.of("disk", "kafka", "partition").contains(slice.getNamePart(1))))
                 .should()
                 .notDependOnEachOther()),
+        /** A diagnosis is a guess, so it may only reach the status. */
+        SENDERS_AND_RETRIES_USE_NO_DIAGNOSIS(root -> noClasses()
+                .that()
+                .resideInAPackage(root + ".egress.*")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(".*[.](CloseDiagnosis|LinkWarning|SupervisedConnection)")),
         NOBODY_IMPORTS_THE_API(root -> onlyIn(root + ".api..", root + ".api..")),
         NOBODY_IMPORTS_THE_ROOT(root -> onlyIn(root, root)),
         ONLY_THE_DISK_ENGINE_KNOWS_H2(root -> onlyIn(root + ".store.disk..", "org.h2..")),

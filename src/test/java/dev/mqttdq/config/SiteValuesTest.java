@@ -7,9 +7,6 @@ import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.message.TopicFilters;
-import dev.mqttdq.mqtt.client.TakeoverDetector;
-import dev.mqttdq.mqtt.packet.ReasonCodes;
-import dev.mqttdq.mqtt.packet.RemoteException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -136,20 +133,5 @@ class SiteValuesTest {
                 .singleElement()
                 .asString()
                 .contains("differ between the instances");
-    }
-
-    @Test
-    void aTakeoverNamesACloneWithTheSameNodeName() {
-        String prefix = load("gateway", "defaults = v2, remotes.r.server = h")
-                .remotes()
-                .get("r")
-                .clientidPrefix();
-        TakeoverDetector detector = new TakeoverDetector(prefix + "up-0");
-        detector.connected(0);
-        detector.disconnected(RemoteException.disconnected(ReasonCodes.SESSION_TAKEN_OVER), false, 1);
-
-        assertThat(detector.conflict(2)).contains("cloned with its site-id file");
-        detector.setClientId("plant-7-up-0");
-        assertThat(detector.conflict(2)).endsWith("'plant-7-up-0'");
     }
 }

@@ -68,6 +68,16 @@ class AckSequenceTest {
     }
 
     @Test
+    void doesNotAcknowledgeAFailedWriteThatFollowsAStoredOne() {
+        AckSequence.Ticket stored = sequence.open(1, Qos.AT_LEAST_ONCE, 0);
+        sequence.open(2, Qos.AT_LEAST_ONCE, 0).fail();
+
+        stored.complete();
+
+        assertThat(connection.acknowledged).containsExactly("1 AT_LEAST_ONCE");
+    }
+
+    @Test
     void reportsTheFirstAcknowledgementOnly() {
         AckSequence.Ticket first = sequence.open(1, Qos.AT_LEAST_ONCE, 0);
         AckSequence.Ticket second = sequence.open(2, Qos.AT_LEAST_ONCE, 0);

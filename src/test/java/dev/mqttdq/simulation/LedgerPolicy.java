@@ -71,6 +71,8 @@ final class LedgerPolicy implements BrokerPolicy {
             if (isMarker(message.topic()) || !read(message).poison) {
                 return Verdict.ACCEPT;
             }
+            // The fault lasts for as long as the message is retried.
+            ledger.faults.begins(Fault.POISON, Duration.ZERO);
             return connection.broker.choices.contains(ModelBroker.Choice.NAMES_DEFECT)
                     ? Verdict.disconnect(PACKET_TOO_LARGE)
                     : Verdict.CLOSE;

@@ -3,18 +3,40 @@ package dev.mqttdq.simulation;
 import dev.mqttdq.bridge.BridgeAssembly;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
+import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
+import java.util.ArrayList;
+import java.util.List;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
 /** Starts the production bridges of one process in virtual time, for a scripted scenario. */
 final class ScriptedBridges {
 
-    private record FixedConfiguration(Configuration current) implements ActiveConfiguration {
+    /** A configuration that a script can reload. */
+    static final class Reloadable implements ActiveConfiguration {
+        private final List<ConfigurationListener> listeners = new ArrayList<>();
+        private Configuration current;
+
+        Reloadable(Configuration first) {
+            current = first;
+        }
+
+        void reload(Configuration next) {
+            Configuration before = current;
+            current = next;
+            listeners.forEach(
+                    listener -> listener.configurationChanged(before, next, ConfigurationDiff.between(before, next)));
+        }
+
+        @Override
+        public Configuration current() {
+            return current;
+        }
 
         @Override
         public boolean isComplete() {
@@ -26,9 +48,10 @@ final class ScriptedBridges {
             task.run();
         }
 
-        /** A script changes the configuration by restarting. */
         @Override
-        public void addListener(ConfigurationListener listener) {}
+        public void addListener(ConfigurationListener listener) {
+            listeners.add(listener);
+        }
     }
 
     private ScriptedBridges() {}
@@ -39,8 +62,17 @@ final class ScriptedBridges {
             SimulatedPlatform process,
             Scheduler scheduler,
             ApplicationContext context) {
+        return start(new Reloadable(configuration), engine, process, scheduler, context);
+    }
+
+    static BridgeAssembly start(
+            Reloadable configuration,
+            Engine engine,
+            SimulatedPlatform process,
+            Scheduler scheduler,
+            ApplicationContext context) {
         BridgeAssembly bridges = BridgeAssembly.of(
-                new FixedConfiguration(configuration),
+                configuration,
                 engine,
                 new PartitionQueues(
                         engine.logs(), scheduler.clock(), scheduler::nanoTime, () -> process, Runnable::run),

@@ -6,12 +6,16 @@ import dev.mqttdq.bridge.BridgeAssembly;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.queues.QueueAssembly;
 import dev.mqttdq.replay.ReplayProgress;
 import dev.mqttdq.replay.ReplayRange;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.disk.log.SimulatedDisk;
 import dev.mqttdq.store.engine.Engine;
+import dev.mqttdq.store.partition.PartitionQueues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,6 +26,7 @@ import java.util.Random;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.integration.dsl.context.IntegrationFlowContext;
 import org.springframework.util.FileSystemUtils;
 
 /** The production bridges between two {@link ScriptedBroker}s, for a test that scripts one scenario in virtual time. */
@@ -44,8 +49,15 @@ final class ScriptedSite implements AutoCloseable {
     final Link loopback = new Link(scheduler, local, Duration.ofMillis(1));
     private final AnnotationConfigApplicationContext context =
             new AnnotationConfigApplicationContext(Simulator.Flows.class);
-    private final LogCapture logs = new LogCapture(scheduler, new Trace(scheduler));
+    final Trace trace = new Trace(scheduler);
+    private final LogCapture logs = new LogCapture(scheduler, trace);
     private final Path directory;
+    private ScriptedBridges.@Nullable Reloadable active;
+
+    /** Null unless the settings declare a queue. */
+    @Nullable
+    QueueAssembly queues;
+
     private int starts;
     private int crashes;
     private boolean diskExhausted;
@@ -71,20 +83,42 @@ final class ScriptedSite implements AutoCloseable {
 
     /** Starts a process. The settings need not name the servers of {@code local} and {@code remotes.cloud}. */
     void begin(String settings) {
-        Configuration configuration = ConfigurationSources.hocon("""
-                        local.server = "127.0.0.1:%d"
-                        remotes.cloud { server = "127.0.0.1:%d", max_reconnect_delay_s = 5 }
-                        """.formatted(LOCAL_PORT, LOCAL_PORT + 1) + settings)
-                .property("mqtt-dq.data-dir", data().toString())
-                .property("mqtt-dq.node-name", "node")
-                .load();
+        Configuration configuration = load(settings);
+        active = new ScriptedBridges.Reloadable(configuration);
         SimulatedPlatform process =
                 new SimulatedPlatform(scheduler, random, port -> port == LOCAL_PORT ? loopback : uplink);
         platform = process;
         SimulatedDisk disk = new SimulatedDisk(data(), create("links-" + ++starts), random);
         disk.setExhausted(diskExhausted);
         Engine engine = disk.engine(configuration, scheduler.clock());
-        bridges = ScriptedBridges.start(configuration, engine, process, scheduler, context);
+        bridges = ScriptedBridges.start(active, engine, process, scheduler, context);
+        if (!configuration.queues().declared().isEmpty()) {
+            queues = QueueAssembly.of(
+                    active,
+                    engine,
+                    new PartitionQueues(
+                            engine.logs(), scheduler.clock(), scheduler::nanoTime, () -> process, Runnable::run),
+                    new Flows(context.getBean(IntegrationFlowContext.class)),
+                    new Network(process),
+                    scheduler::nanoTime,
+                    scheduler.clock());
+            queues.lifecycle().start();
+        }
+    }
+
+    private Configuration load(String settings) {
+        return ConfigurationSources.hocon("""
+                        local.server = "127.0.0.1:%d"
+                        remotes.cloud { server = "127.0.0.1:%d", max_reconnect_delay_s = 5 }
+                        """.formatted(LOCAL_PORT, LOCAL_PORT + 1) + settings)
+                .property("mqtt-dq.data-dir", data().toString())
+                .property("mqtt-dq.node-name", "node")
+                .load();
+    }
+
+    void reload(String settings) {
+        active.reload(load(settings));
+        run(Duration.ofSeconds(1));
     }
 
     void run() {
@@ -143,6 +177,10 @@ final class ScriptedSite implements AutoCloseable {
     void stop() {
         if (platform != null) {
             bridges.lifecycle().stop();
+            if (queues != null) {
+                queues.lifecycle().stop();
+                queues = null;
+            }
             run(Duration.ofSeconds(5));
             platform.close();
             platform = null;

@@ -170,6 +170,11 @@ public final class HangUpPolicy {
         release(now);
     }
 
+    /** The failures of a dead letter no longer keep the attempts of the next message from counting. */
+    public synchronized void deadLettered() {
+        messagesInARow = 0;
+    }
+
     /** Ends the back-off of all parked topics. */
     public synchronized void release(long now) {
         releasedAtNanos = now;

@@ -22,6 +22,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class OutboundHandlerTest {
 
@@ -94,5 +96,20 @@ class OutboundHandlerTest {
         assertThat(confirmed).containsExactly("first");
         acknowledgeUnsubscribes();
         assertThat(confirmed).containsExactly("first", "second");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "0x10, true", "0x80, false", "0x87, false"})
+    void onlyAnAcceptedMessageEstablishesItsTopicAlias(int code, boolean established) {
+        TopicAliases aliases = new TopicAliases(1, 1_000);
+        outbound.useAliases(aliases);
+        OutboundPublish message =
+                new OutboundPublish("a/long/topic", new byte[1], Qos.AT_LEAST_ONCE, false, MessageProperties.NONE);
+        outbound.publish(message, new PublishExchange(), failure -> {});
+
+        channel.writeInbound(
+                MqttMessageBuilders.pubAck().packetId(1).reasonCode((byte) code).build());
+
+        assertThat(aliases.of(message).isEstablished()).isEqualTo(established);
     }
 }

@@ -1,0 +1,195 @@
+package dev.mqttdq.egress.retry;
+
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.egress.retry.PublishFailure.Kind;
+import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.packet.Disconnect;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.RemoteException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class HangUpPolicyTest {
+    private static final long SECOND = 1_000_000_000;
+    private static final RemoteException CLOSED = RemoteException.disconnected(0);
+
+    /** The monotonic clock may be negative. */
+    private long now = -5_000 * SECOND;
+
+    private final HangUpPolicy policy = new HangUpPolicy("b", new BackOff(() -> 0), now);
+    private final Map<String, HangUp> parked = new LinkedHashMap<>();
+    private Duration timeout = ofSeconds(300);
+
+    private Kind hangUp(String topic, long offset, RemoteException cause) {
+        OutboundPublish publish =
+                new OutboundPublish(topic, new byte[0], Qos.AT_LEAST_ONCE, false, MessageProperties.NONE);
+        HangUpPolicy.Decision decision = policy.hungUp(
+                new HangUpPolicy.Attempt(offset, publish, parked.get(topic), cause, false), timeout, ++now);
+        policy.countParked(parked.put(topic, decision.hangUp()) == null ? 1 : 0);
+        return decision.kind();
+    }
+
+    private Kind hangUp(String topic) {
+        return hangUp(topic, 0, CLOSED);
+    }
+
+    private @Nullable String retryAfter(int seconds, String sender) {
+        now += seconds * SECOND;
+        return policy.nextRetry(sender, parked, now);
+    }
+
+    private void close(int ownPublishes, int lifetimeSeconds) {
+        policy.closed(
+                CLOSED.with(new Disconnect(
+                        "c",
+                        Disconnect.Closer.PEER,
+                        0,
+                        ofSeconds(lifetimeSeconds),
+                        Duration.ZERO,
+                        ownPublishes,
+                        0,
+                        null)),
+                ++now);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void deadLettersExactlyWhenAllConditionsOfTheTimeoutHold(int topics) {
+        Random random = new Random(topics);
+        Map<String, Long> failingSince = new HashMap<>();
+        Map<String, Long> offsets = new HashMap<>();
+        long acceptedAt = now - 1;
+        long deadLetterAt = now - 2;
+        int deadLetters = 0;
+        for (int step = 0; step < 3_000; step++) {
+            now += (1 + random.nextInt(100)) * SECOND;
+            String topic = "t" + random.nextInt(topics);
+            long offset = offsets.getOrDefault(topic, 0L);
+            switch (random.nextInt(40)) {
+                case 0 -> {
+                    policy.recovered(now);
+                    failingSince.clear();
+                }
+                case 1 -> {
+                    close(0, 1);
+                    failingSince.clear();
+                }
+                case 2 -> {
+                    policy.closed(RemoteException.disconnected(0x97), now);
+                    failingSince.clear();
+                }
+                case 3 -> {
+                    assertThat(hangUp(topic, offset, RemoteException.keepAliveTimeout()))
+                            .isNotEqualTo(Kind.POISON);
+                    failingSince.remove(topic);
+                }
+                case 4 -> close(0, 60);
+                case 5, 6, 7, 8 -> {
+                    policy.accepted(now);
+                    acceptedAt = now;
+                }
+                default -> {
+                    close(1, 1);
+                    boolean dead = hangUp(topic, offset, CLOSED) == Kind.POISON;
+                    long since = failingSince.computeIfAbsent(topic, any -> now);
+                    assertThat(dead)
+                            .as("step %d", step)
+                            .isEqualTo(now - since >= timeout.toNanos()
+                                    && acceptedAt > deadLetterAt
+                                    && (acceptedAt > since || parked.size() == 1));
+                    if (dead) {
+                        deadLetters++;
+                        deadLetterAt = now;
+                        offsets.put(topic, offset + 1);
+                        failingSince.remove(topic);
+                    }
+                }
+            }
+        }
+        assertThat(deadLetters).isGreaterThan(20);
+    }
+
+    @Test
+    void aTimeoutOfZeroNeverExpires() {
+        timeout = Duration.ZERO;
+        hangUp("a");
+        now += 100_000 * SECOND;
+
+        assertThat(hangUp("a")).isEqualTo(Kind.INTERRUPTED_ALONE);
+    }
+
+    @Test
+    void attemptsDoNotCountWhileSeveralTopicsFailAndNothingIsAccepted() {
+        assertThat(List.of(hangUp("a"), hangUp("a"))).containsOnly(Kind.INTERRUPTED_ALONE);
+        long sentBefore = now;
+        assertThat(hangUp("b")).isEqualTo(Kind.INTERRUPTED);
+        policy.accepted(sentBefore);
+        assertThat(hangUp("a")).isEqualTo(Kind.INTERRUPTED);
+
+        policy.accepted(++now);
+        assertThat(List.of(hangUp("a"), hangUp("b"))).containsExactly(Kind.INTERRUPTED_ALONE, Kind.INTERRUPTED);
+    }
+
+    @Test
+    void sendersTakeTurnsEveryFiveSeconds() {
+        hangUp("a");
+        assertThat(retryAfter(0, "one")).isNull();
+        assertThat(retryAfter(1, "one")).isEqualTo("a");
+        assertThat(retryAfter(4, "two")).isNull();
+        assertThat(retryAfter(1, "one")).isNull();
+        assertThat(retryAfter(0, "two")).isEqualTo("a");
+
+        policy.leave("one");
+        assertThat(retryAfter(5, "two")).isEqualTo("a");
+    }
+
+    @Test
+    void aFirstRetryGoesBeforeTheLongestWaiting() {
+        List.of("b", "a", "a", "b").forEach(this::hangUp);
+        assertThat(retryAfter(4, "one")).isNull();
+        assertThat(retryAfter(1, "one")).isEqualTo("a");
+
+        hangUp("c");
+        assertThat(retryAfter(5, "one")).isEqualTo("c");
+    }
+
+    @Test
+    void aRecoveryReleasesAllTopicsAndPacesTheClosesOfTheNextMinute() {
+        List.of("a", "b", "b", "b").forEach(this::hangUp);
+        policy.retryAccepted(parked.get("a"), 1, ++now);
+        assertThat(retryAfter(0, "one")).as("another message was accepted").isNull();
+
+        policy.retryAccepted(parked.remove("a"), 0, ++now);
+        assertThat(retryAfter(0, "one")).isEqualTo("b");
+        close(0, 60);
+        assertThat(policy.pauseNanos(now)).isNegative();
+        close(1, 1);
+        assertThat(policy.pauseNanos(now)).isEqualTo(5 * SECOND);
+
+        now += 60 * SECOND;
+        close(1, 1);
+        assertThat(policy.pauseNanos(now)).isNegative();
+    }
+
+    @Test
+    void reconnectsSlowDownUntilSomethingIsAccepted() {
+        IntStream.range(0, 2_000).forEach(topic -> hangUp("t" + topic));
+        assertThat(policy.reconnectDelay()).hasSeconds(5);
+
+        policy.accepted(++now);
+        assertThat(policy.reconnectDelay()).hasMillis(250);
+    }
+}
