@@ -199,9 +199,4 @@ public class RemoteException extends RuntimeException {
     public boolean isTimeout() {
         return reason == Reason.TIMEOUT || kind == Kind.KEEP_ALIVE;
     }
-
-    /** Whether the peer closed the connection cleanly and gave no reason. */
-    public boolean isUnexplainedClose() {
-        return kind == Kind.CLOSED && code == 0;
-    }
 }

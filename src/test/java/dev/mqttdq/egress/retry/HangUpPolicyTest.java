@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.retry;
 
+import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,14 +25,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class HangUpPolicyTest {
     private static final long SECOND = 1_000_000_000;
-    private static final RemoteException CLOSED = RemoteException.disconnected(0);
+
+    private final RemoteException closed = RemoteException.disconnected(0);
 
     /** The monotonic clock may be negative. */
     private long now = -5_000 * SECOND;
 
     private final HangUpPolicy policy = new HangUpPolicy("b", new BackOff(() -> 0), now);
     private final Map<String, HangUp> parked = new LinkedHashMap<>();
-    private Duration timeout = ofSeconds(300);
+    private Duration timeout = ofMinutes(5);
 
     private Kind hangUp(String topic, long offset, RemoteException cause) {
         OutboundPublish publish =
@@ -43,7 +45,7 @@ class HangUpPolicyTest {
     }
 
     private Kind hangUp(String topic) {
-        return hangUp(topic, 0, CLOSED);
+        return hangUp(topic, 0, closed);
     }
 
     private @Nullable String retryAfter(int seconds, String sender) {
@@ -53,7 +55,7 @@ class HangUpPolicyTest {
 
     private void close(int ownPublishes, int lifetimeSeconds) {
         policy.closed(
-                CLOSED.with(new Disconnect(
+                closed.with(new Disconnect(
                         "c",
                         Disconnect.Closer.PEER,
                         0,
@@ -103,7 +105,7 @@ class HangUpPolicyTest {
                 }
                 default -> {
                     close(1, 1);
-                    boolean dead = hangUp(topic, offset, CLOSED) == Kind.POISON;
+                    boolean dead = hangUp(topic, offset, closed) == Kind.POISON;
                     long since = failingSince.computeIfAbsent(topic, any -> now);
                     assertThat(dead)
                             .as("step %d", step)
