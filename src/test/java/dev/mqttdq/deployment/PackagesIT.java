@@ -289,6 +289,7 @@ class PackagesIT {
                 SPRING_SECURITY_USER_PASSWORD=a $(b) c=d
                 EMQXDQ_SINGLE='a \\ "b"'
                 EMQXDQ_DOUBLE="a \\"b\\" \\c"
+                EMQXDQ_CRLF="a"\r
                 SERVER_PORT=1
                 END
                 """);
@@ -299,6 +300,7 @@ class PackagesIT {
                         "SPRING_SECURITY_USER_PASSWORD=a $(b) c=d",
                         "EMQXDQ_SINGLE=a \\ \"b\"",
                         "EMQXDQ_DOUBLE=a \"b\" \\c",
+                        "EMQXDQ_CRLF=a",
                         "SERVER_PORT=" + ports.get(0));
         for (String arguments : List.of("", "--config=other.conf", "status --url=http://localhost:1")) {
             assertThat(run(0, launcher + arguments)).doesNotContain("PASSWORD", "EMQXDQ_");

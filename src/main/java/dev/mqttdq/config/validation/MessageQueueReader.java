@@ -95,9 +95,9 @@ public final class MessageQueueReader {
         Findings findings = new Findings();
         Map<String, Object> values = queue(tree, findings);
         if (before != null) {
+            Map<String, Object> present = queue(EffectiveConfiguration.queue(before, Map.of()), findings);
             values.entrySet()
-                    .removeAll(queue(EffectiveConfiguration.queue(before, Map.of()), findings)
-                            .entrySet());
+                    .removeIf(entry -> entry.getValue().toString().equals(String.valueOf(present.get(entry.getKey()))));
         }
         values.put("is_lastvalue", after.lastValue());
         return warnings(Settings.QUEUE, values, findings);

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries renewed certificates at the broker before a working connection is closed for them. It sends no CONNECT, and so
- * displaces no session. All connections to the broker share the result. Thread-safe.
+ * Tries a renewed client certificate at the broker before a working connection is closed for it. It sends no CONNECT,
+ * and so displaces no session. All connections to the broker share the result. Thread-safe.
  */
 final class TrialHandshake {
 
@@ -43,6 +43,7 @@ final class TrialHandshake {
     /** Blocks for the handshake, unless a recent result exists. */
     synchronized void run(TlsClient client, BrokerSettings broker) {
         if (passed
+                || client.identity().getStores().getKeyStore() == null
                 || broker.access().proxy() != null
                 || broker.address() == null
                 || Duration.between(triedAt, Instant.now()).abs().compareTo(RETRY_INTERVAL) < 0) {
@@ -71,7 +72,9 @@ final class TrialHandshake {
             // The broker waits for CONNECT.
             return null;
         } catch (IOException | CertificateException e) {
-            return broker.broker().hideIn(Causes.deepest(e));
+            // Withdrawing trust from a CA is a decision, which must also end the open connections.
+            boolean isDistrusted = e instanceof CertificateException || e.getCause() instanceof CertificateException;
+            return isDistrusted ? null : broker.broker().hideIn(Causes.deepest(e));
         }
     }
 }
