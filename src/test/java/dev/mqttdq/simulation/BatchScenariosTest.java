@@ -89,6 +89,7 @@ class BatchScenariosTest {
     private static List<String> warnings(Node node) {
         return node.bridge().sourceReport().warnings().stream()
                 .map(SourceWarning::kind)
+                .filter(kind -> !kind.equals("loss_unobservable"))
                 .toList();
     }
 

@@ -81,7 +81,7 @@ final class Scenario {
             Map.entry("queue.store_qos0", List.of(false))));
 
     static final Map<String, List<Object>> REMOTE_SETTINGS = new TreeMap<>(Map.ofEntries(
-            Map.entry("profile", List.of("hivemq-cloud", "aws-iot-core")),
+            Map.entry("profile", List.of("hivemq-cloud", "aws-iot-core", "emqx")),
             Map.entry("username", List.of("site")),
             Map.entry("connect_timeout_s", List.of(8)),
             Map.entry("connections", List.of(0, 1, 2)),
