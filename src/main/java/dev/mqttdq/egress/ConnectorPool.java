@@ -39,6 +39,7 @@ public final class ConnectorPool {
     private final BridgeSettings settings;
     private final ClientRuntime runtime;
     private final ConnectionLog connections;
+    private final HangUpPolicy hangUps;
     private final List<Connector> connectors;
 
     /**
@@ -55,6 +56,8 @@ public final class ConnectorPool {
         this.runtime = runtime;
         LongSupplier nanoTime = runtime.loop()::nanoTime;
         connections = new ConnectionLog(settings.name(), nanoTime);
+        hangUps =
+                new HangUpPolicy(settings.name(), new BackOff(runtime.network().random()), nanoTime.getAsLong());
         ConnectorContext context = new ConnectorContext(
                 runtime,
                 outbound,
@@ -62,7 +65,7 @@ public final class ConnectorPool {
                 connections,
                 new RepeatedWarning(nanoTime),
                 new RepeatedWarning(nanoTime),
-                new HangUpPolicy(settings.name(), new BackOff(runtime.network().random()), nanoTime.getAsLong()));
+                hangUps);
         RateLimit rateLimit = new RateLimit(settings.maxPublishRate());
         int size = settings.poolSize();
         connectors = IntStream.range(0, size)
@@ -113,6 +116,11 @@ public final class ConnectorPool {
             List<PartitionQueue> own = every(connectors.size(), i, partitions);
             connector.loop().execute(() -> connector.feedFrom(own));
         }
+    }
+
+    /** Whether newer partitions wait until the current ones are empty. */
+    public void setDrainsFormerPartitions(boolean drains) {
+        hangUps.setDrainsFormerPartitions(drains);
     }
 
     /** Pauses or resumes sending. Connections stay open. */

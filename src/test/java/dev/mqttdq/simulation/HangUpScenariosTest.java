@@ -145,6 +145,20 @@ class HangUpScenariosTest {
     }
 
     @Test
+    void twoPoisonMessagesInFormerPartitionsHoldUpTheBridgeForOneTimeoutEach() throws IOException {
+        hangUpFor(ofMinutes(60), "data/t");
+        start(1, 20, "");
+        publish(2, 2, ofSeconds(1));
+        site.stop();
+        start(1, 20, "bridges.up { pool_size = 2, buffer_pool_size = 2 }");
+        publish("healthy");
+
+        site.run(ofMinutes(9));
+        assertThat(counts().dequeue()).isOne();
+        site.runUntil(ofMinutes(3), () -> counts().publish() == 1);
+    }
+
+    @Test
     void aTopicThatIsDeniedForAMinuteLosesNothing() throws IOException {
         start(1, 20, "");
         hangUpFor(ofMinutes(1), "data/t0");

@@ -55,7 +55,7 @@ class ParkingScenariosTest {
                 case 0 -> site.restrictions.hangsUpOn = ("t" + topic)::equals;
                 case 1 -> site.restrictions.hangsUpOn = any -> topic == 0;
                 case 2 -> site.link.cut();
-                default -> site.run(ofMillis(random.nextInt(2) * random.nextInt(1_500)));
+                default -> site.run(ofMillis(random.nextBoolean() ? 0 : random.nextInt(1_500)));
             }
         }
         site.restrictions.hangsUpOn = any -> false;

@@ -60,7 +60,9 @@ public final class HangUpPolicy {
     private long outageAtNanos;
     private long acceptedAtNanos;
     private long hungUpAtNanos;
-    private boolean mayDeadLetter = true;
+    private long timedOutAtNanos;
+    private boolean acceptedSinceTimeout = true;
+    private boolean drainsFormerPartitions;
 
     /** Since the last acknowledgement. If several messages fail, the remote is at fault, and no attempt counts. */
     private int hangUpsInARow;
@@ -92,17 +94,17 @@ public final class HangUpPolicy {
         long since = earlier != null && earlier.offset() == attempt.offset() && byRemote && isUninterrupted(earlier)
                 ? earlier.sinceNanos()
                 : now;
-        boolean timedOut = !timeout.isZero()
-                && now - since >= timeout.toNanos()
-                && mayDeadLetter
-                && (acceptedAtNanos - since > 0 || parkedTopics <= 1);
+        boolean timedOut = !timeout.isZero() && now - since >= timeout.toNanos() && mayTimeOut(since, timeout, now);
         if (messagesInARow == 0 || earlier == null || earlier.lastNanos() != hungUpAtNanos) {
             messagesInARow++;
         }
         hangUpsInARow++;
         hungUpAtNanos = now;
         awaitsAcceptance = true;
-        mayDeadLetter &= !timedOut;
+        if (timedOut) {
+            acceptedSinceTimeout = false;
+            timedOutAtNanos = now;
+        }
         if (earlier != null) {
             postponeRetries(now);
         }
@@ -122,6 +124,19 @@ public final class HangUpPolicy {
                 new HangUp(attempt.offset(), count, since, now, now + delay, byRemote, describe(attempt.publish()));
         log.debug("{}: {} after {} ({})", bridge, kind, hangUp, attempt.cause().getMessage());
         return new Decision(kind, hangUp);
+    }
+
+    /** Keeps a remote that refuses everything from turning the backlog into dead letters. */
+    private boolean mayTimeOut(long sinceNanos, Duration timeout, long now) {
+        if (drainsFormerPartitions) {
+            // All new messages wait for these, so an acknowledgement may never come.
+            return acceptedSinceTimeout || now - timedOutAtNanos >= timeout.toNanos();
+        }
+        return acceptedSinceTimeout && (acceptedAtNanos - sinceNanos > 0 || parkedTopics <= 1);
+    }
+
+    public synchronized void setDrainsFormerPartitions(boolean drains) {
+        drainsFormerPartitions = drains;
     }
 
     private boolean isUninterrupted(HangUp earlier) {
@@ -148,7 +163,7 @@ public final class HangUpPolicy {
                 if (sentAtNanos - hungUpAtNanos > 0) {
                     awaitsAcceptance = false;
                     acceptedAtNanos = sentAtNanos;
-                    mayDeadLetter = true;
+                    acceptedSinceTimeout = true;
                     hangUpsInARow = 0;
                     messagesInARow = 0;
                 }
