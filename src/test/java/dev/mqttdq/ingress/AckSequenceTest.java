@@ -20,6 +20,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AckSequenceTest {
 
@@ -75,6 +77,25 @@ class AckSequenceTest {
         stored.complete();
 
         assertThat(connection.acknowledged).containsExactly("1 AT_LEAST_ONCE");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void aRedeliveryIsAcknowledgedOnlyOnceItsOriginalIsStored(boolean stored, boolean duringTheWrite) {
+        AckSequence.Ticket original = new AckSequence(new Recording(), () -> {}).open(1, Qos.EXACTLY_ONCE, 0);
+        AckSequence.Ticket redelivery = sequence.open(1, Qos.EXACTLY_ONCE, 0);
+        Runnable endWrite = stored ? original::complete : original::fail;
+
+        if (duringTheWrite) {
+            assertThat(original.completeAlso(redelivery)).isTrue();
+            assertThat(sequence.size()).isOne();
+            endWrite.run();
+        } else {
+            endWrite.run();
+            assertThat(original.completeAlso(redelivery)).isEqualTo(stored);
+        }
+
+        assertThat(connection.acknowledged).hasSize(stored ? 1 : 0);
     }
 
     @Test

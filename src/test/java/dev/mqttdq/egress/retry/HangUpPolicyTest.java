@@ -194,4 +194,14 @@ class HangUpPolicyTest {
         policy.accepted(++now);
         assertThat(policy.reconnectDelay()).hasMillis(250);
     }
+
+    @Test
+    void theBackOffEndsWithTheTimeout() {
+        IntStream.range(0, 10).forEach(attempt -> hangUp("a"));
+        now += 290 * SECOND;
+        hangUp("a");
+
+        assertThat(retryAfter(9, "one")).isNull();
+        assertThat(retryAfter(1, "one")).isEqualTo("a");
+    }
 }

@@ -27,6 +27,7 @@ class RetryAdviceTest {
         "REJECTED,135,-1,retry",
         "REJECTED,135,3,retry",
         "REJECTED,135,2,retries_exhausted",
+        "REJECTED,135,0,retries_exhausted",
         "REJECTED,149,-1,packet_too_large",
         "INTERRUPTED,0,0,requeue false",
         "INTERRUPTED_ALONE,0,-1,requeue true",

@@ -249,4 +249,37 @@ class PublishWindowTest {
                             .toList());
         }
     }
+
+    @Test
+    void aRequestWaitsForTheMessagesInFlightAndAsksForTheirConfirmation() {
+        PublishWindow window = window(65_535, 0);
+        Sender sender = new Sender();
+        publish(window, sender, "first", Qos.AT_MOST_ONCE, false);
+        publish(window, sender, "unconfirmed", Qos.AT_MOST_ONCE, false);
+        window.request(() -> sent.add("request"));
+        elapse(0);
+        assertThat(sent).hasSize(2);
+        assertThat(List.of(window.inflight(), sender.inflight())).containsOnly(2);
+
+        answerAll();
+        assertThat(sent).endsWith("request");
+        publish(window, sender, "alone", Qos.AT_MOST_ONCE, true);
+        answerAll();
+        assertThat(succeeded).endsWith("alone");
+    }
+
+    @Test
+    void aSenderThatLeavesNoLongerHoldsUpTheOthers() {
+        PublishWindow window = window(65_535, 0);
+        Sender leaving = new Sender();
+        publish(window, leaving, "in flight", Qos.AT_LEAST_ONCE, false);
+        publish(window, leaving, "alone", Qos.AT_LEAST_ONCE, true);
+        publish(window, new Sender(), "other", Qos.AT_LEAST_ONCE, false);
+
+        window.withdraw(leaving);
+        elapse(0);
+
+        assertThat(sent).containsExactly("in flight", "other");
+        assertThat(window.isRateLimited()).isFalse();
+    }
 }

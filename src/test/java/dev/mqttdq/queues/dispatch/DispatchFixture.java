@@ -134,6 +134,7 @@ public final class DispatchFixture {
         int capacity = Integer.MAX_VALUE;
         LongPredicate tooLarge = offset -> false;
         int refused;
+        Runnable roomAgain = () -> {};
         private int answered;
 
         private Client(String name) {
@@ -155,6 +156,7 @@ public final class DispatchFixture {
                 return Answer.TOO_LARGE;
             }
             if (capacity == 0) {
+                this.roomAgain = roomAgain;
                 return Answer.NO_ROOM;
             }
             capacity--;

@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -691,5 +693,89 @@ class DispatcherTest {
         }
 
         assertThat(clients).allSatisfy(client -> assertThat(client.received).hasSize(10));
+    }
+
+    @Test
+    void aSubscriberThatReportsRoomGetsTheWaitingMessage() {
+        Client client = queue.client("a");
+        client.capacity = 0;
+        queue.publish(1);
+
+        client.capacity = 1;
+        client.roomAgain.run();
+        queue.loop.run();
+
+        assertThat(client.offsets()).containsExactly(0L);
+    }
+
+    @Test
+    void aConsumerThatLeavesWithRoomGetsNoFurtherMessage() {
+        queue.client("gone").end();
+        Client staying = queue.client("staying");
+
+        queue.publish(4);
+
+        assertThat(staying.received).hasSize(4);
+    }
+
+    @Test
+    void eachRejectedMessageIsRetriedWhenItIsDue() {
+        Client client = queue.client("a");
+        queue.publish(2);
+        client.reject(0);
+        queue.pass(DispatchFixture.INTERVAL.dividedBy(2));
+        client.reject(1);
+
+        queue.pass(DispatchFixture.INTERVAL.dividedBy(2));
+        queue.pass(DispatchFixture.INTERVAL);
+
+        assertThat(client.offsets()).containsExactly(0L, 1L, 0L, 1L);
+    }
+
+    @Test
+    void aTimeoutCountsOnlyAgainstTheOldestMessageOfAConsumer() {
+        queue.dispatcher.reconfigure(DispatchFixture.settings(
+                Map.of("lastValue", false, "ackTimeout", Duration.ofSeconds(1), "maxDeliveries", 1)));
+        queue.client("a");
+        queue.publish(3);
+
+        queue.pass(Duration.ofSeconds(1));
+
+        assertThat(queue.store.settled()).containsOnlyKeys(0L);
+    }
+
+    @Test
+    void aMessageThatOutlivesTwoConsumersGoesToAThirdWithRoomAtOnce() {
+        queue.publish(1);
+        queue.client("a").end();
+        Client second = queue.client("b");
+        Client third = queue.client("c");
+
+        second.end();
+
+        assertThat(third.offsets()).containsExactly(0L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"idle", "disconnect", "timeout"})
+    void aPauseCompletesWithNothingInFlightAndAResumeContinues(String how) {
+        queue.expectAnswersWithin(Duration.ofSeconds(1));
+        Client client = queue.client("a");
+        queue.publish(how.equals("idle") ? 0 : 1);
+        CompletableFuture<Void> paused = new CompletableFuture<>();
+        queue.dispatcher.pause(() -> paused.complete(null));
+        if (how.equals("disconnect")) {
+            client.end();
+        } else {
+            queue.pass(Duration.ofSeconds(1));
+        }
+        assertThat(paused).isDone();
+
+        Client next = queue.client("b");
+        queue.publish(4 * WINDOW);
+        assertThat(next.received).isEmpty();
+        queue.dispatcher.resume();
+        queue.loop.run();
+        assertThat(next.received).hasSize(WINDOW);
     }
 }
