@@ -64,7 +64,7 @@ class EffectiveConfigurationTest {
     void showsEveryField() {
         Configuration configuration = ConfigurationSources.valid("""
                         renamed_from = x, source = s, exclude_topic = x, strip_prefix = "a/", site = x, proto_ver = v5
-                        priority = 1, max_inflight = auto, arrival_property = true
+                        priority = 1, max_inflight = auto, arrival_property = true, hang_up_timeout_s = 1
                         batch { topic = b, max_delay = 2s, max_bytes = 1KB, receipts = true }
                         queue { commit_interval = 1s, keep_delivered = 1h }
                         """, """
@@ -78,7 +78,7 @@ class EffectiveConfigurationTest {
                         fallback_servers = ["b:1"], max_reconnect_delay_s = 5, max_bytes_per_second = 8KB, topic_aliases = false
                         clientid = device, primary_retry_s = 5
                         profile_limits { max_qos = 1, retain = false, will = false, max_payload_bytes = 1
-                          max_topic_bytes = 99, max_topic_levels = 9, max_inflight = 1, max_publish_rate = 1 } }
+                          max_topic_bytes = 99, max_topic_levels = 9, max_inflight = 1, max_publish_rate = 1, max_retained_rate = 1 } }
                         s { server = h
                         """).configuration();
         BridgeSettings bridge = configuration.bridges().values().iterator().next();

@@ -166,7 +166,9 @@ public final class ConfigurationService
         }
     }
 
-    /** Stores the node name and the last good file from now on. Call it once the engine has accepted the data directory. */
+    /**
+     * Stores the node name and the last good file from now on. Call it once the engine has accepted the data directory.
+     */
     void startSaving() {
         saving = true;
         save();

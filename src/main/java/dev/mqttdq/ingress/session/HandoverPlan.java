@@ -47,8 +47,8 @@ record HandoverPlan(LocalSubscription target, List<LocalSubscription> drained, R
     }
 
     /**
-     * Whether the configured client ID is still that of the former name. A copy has a local broker of its own, an exact ID
-     * allows no other, and an idle member of a share group would hold back a part of the messages.
+     * Whether the configured client ID is still that of the former name. A copy has a local broker of its own, an exact
+     * ID allows no other, and an idle member of a share group would hold back a part of the messages.
      */
     private static boolean mustAvoid(LocalSubscription configured, SessionStore store) {
         SessionOwners owners = store.owners();

@@ -395,7 +395,9 @@ public final class Network implements AutoCloseable {
                 platform.blockingTasks());
     }
 
-    /** Whether a working connection may be closed for a broker's current files. Fails if the credentials are unusable. */
+    /**
+     * Whether a working connection may be closed for a broker's current files. Fails if the credentials are unusable.
+     */
     CompletableFuture<Boolean> acceptsRenewal(BrokerSettings broker) {
         return CompletableFuture.supplyAsync(
                 () -> {

@@ -43,6 +43,9 @@ public final class Causes {
         if (cause instanceof CertificateExpiredException) {
             return outsideValidity("expired on", message, "renew the certificate, or correct the system clock");
         }
+        if (cause instanceof IllegalArgumentException && String.valueOf(message).contains("non-LDH")) {
+            return "the host name has an underscore, which Java cannot verify; set ssl.sni to another name in the certificate";
+        }
         if (cause instanceof NotSslRecordException) {
             // Netty's message is a hex dump of the response.
             return String.valueOf(message).contains(": " + HTTP_IN_HEX) ? HTTP_RESPONSE : NOT_TLS;

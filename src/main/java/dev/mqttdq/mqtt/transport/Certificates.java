@@ -49,7 +49,9 @@ public final class Certificates implements RuntimeWarnings {
         return Optional.ofNullable(problem);
     }
 
-    /** Of this site's own certificates. That of a common broker would be the same at all sites, and hide later dates. */
+    /**
+     * Of this site's own certificates. That of a common broker would be the same at all sites, and hide later dates.
+     */
     public Optional<Instant> earliest() {
         return expiries.stream()
                 .filter(one -> one.role() == CertificateExpiry.Role.OWN)

@@ -22,7 +22,7 @@ final class ClientTls {
     static SSLParameters parameters(SSLParameters parameters, BrokerSettings broker) {
         SslSettings ssl = broker.ssl();
         String host = broker.broker().host();
-        if (ssl.verify() == Verify.VERIFY_PEER && !isRefusedByJava(broker)) {
+        if (ssl.verify() == Verify.VERIFY_PEER && !needsOwnNameCheck(broker)) {
             // Checks DNS and IP subject alternative names (RFC 2818).
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
         }
@@ -40,9 +40,13 @@ final class ClientTls {
         return parameters;
     }
 
-    /** Java verifies no name with an underscore, as in Docker Compose. With {@code ssl.sni}, it verifies that name instead. */
-    private static boolean isRefusedByJava(BrokerSettings broker) {
+    /**
+     * Java verifies no name with an underscore, as in Docker Compose, unless {@code ssl.sni} gives it another. Our own
+     * check follows the handshake, which is too late for a WebSocket request with a token in its path.
+     */
+    private static boolean needsOwnNameCheck(BrokerSettings broker) {
         return broker.broker().host().matches("[^:]*_[^:]*")
+                && !broker.access().isWebSocket()
                 && (broker.ssl().sni() == null || broker.ssl().sniDisabled());
     }
 
@@ -63,7 +67,7 @@ final class ClientTls {
                     + " reissue it with the broker's host as subjectAltName");
         }
         String host = broker.broker().host();
-        if (isRefusedByJava(broker)
+        if (needsOwnNameCheck(broker)
                 && server.getSubjectAlternativeNames().stream()
                         .noneMatch(name ->
                                 name.get(0).equals(DNS_NAME) && host.equalsIgnoreCase(String.valueOf(name.get(1))))) {

@@ -66,7 +66,9 @@ public final class TlsClients {
         this.bundles = bundles;
     }
 
-    /** Reads the certificate files, and so may wait for the disk. Unusable files do not replace those that were loaded. */
+    /**
+     * Reads the certificate files, and so may wait for the disk. Unusable files do not replace those that were loaded.
+     */
     public TlsClient of(BrokerSettings broker) throws IOException {
         Key key = Key.of(broker);
         try {

@@ -74,7 +74,9 @@ record TlsMaterial(
         return certificates;
     }
 
-    /** Fails if a peer would refuse the renewed keys, but not the present ones. A wrong clock makes both look invalid. */
+    /**
+     * Fails if a peer would refuse the renewed keys, but not the present ones. A wrong clock makes both look invalid.
+     */
     static void requireNoWorse(SslBundle renewed, SslBundle present) throws GeneralSecurityException {
         Optional<String> defect = defect(renewed);
         if (defect.isPresent() && defect(present).isEmpty()) {

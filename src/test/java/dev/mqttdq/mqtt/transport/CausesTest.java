@@ -1,12 +1,14 @@
 package dev.mqttdq.mqtt.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateNotYetValidException;
+import javax.net.ssl.SNIHostName;
 import org.junit.jupiter.api.Test;
 
 class CausesTest {
@@ -38,5 +40,11 @@ class CausesTest {
         assertThat(Causes.deepest(new IOException(new CertificateNotYetValidException("NotBefore: Mon Jan 01 2035"))))
                 .startsWith("the certificate is not valid before Mon Jan 01 2035, and the system date is 2")
                 .endsWith("check the system clock");
+    }
+
+    @Test
+    void namesTheRemedyForAnUnderscore() {
+        assertThat(Causes.deepest(catchThrowable(() -> new SNIHostName("cloud_broker"))))
+                .contains("set ssl.sni");
     }
 }
