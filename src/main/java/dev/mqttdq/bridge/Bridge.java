@@ -222,6 +222,7 @@ final class Bridge implements Running {
 
     /** Switches to the next generation of partitions when the earlier one is empty. */
     private void watchSurplus() {
+        connectors.setDrainsFormerPartitions(partitions.hasSurplus());
         if (!partitions.hasSurplus()) {
             return;
         }
