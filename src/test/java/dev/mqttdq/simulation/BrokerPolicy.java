@@ -84,7 +84,10 @@ interface BrokerPolicy {
         return true;
     }
 
-    /** Whether the retained messages for a SUBSCRIBE, which may be none, are sent now. If not, the policy may queue them. */
+    /**
+     * Whether the retained messages for a SUBSCRIBE, which may be none, are sent now. If not, the policy may queue
+     * them.
+     */
     default boolean sendsRetained(Session session, String filter, List<Outgoing> copies) {
         return true;
     }

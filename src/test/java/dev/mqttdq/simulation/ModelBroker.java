@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions and routing of an MQTT broker. {@link ModelConnection} speaks the protocol, and each {@link BrokerPolicy}
- * adds limits, faults or checks.
+ * The sessions and routing of an MQTT broker. {@link ModelConnection} speaks the protocol, and each {@link
+ * BrokerPolicy} adds limits, faults or checks.
  */
 final class ModelBroker implements Link.Server {
     private static final int SESSION_TAKEN_OVER = 0x8e;

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;
 
-/** The policy of scripted scenarios, with its {@link ModelBroker}: it records all messages, and refuses what a test names. */
+/**
+ * The policy of scripted scenarios, with its {@link ModelBroker}: it records all messages, and refuses what a test
+ * names.
+ */
 final class ScriptedBroker implements BrokerPolicy, Link.Server {
     private static final int UNACCEPTABLE_PROTOCOL_VERSION = 1;
     private static final int FAILURE = 0x80;

@@ -23,6 +23,9 @@ final class Simulation {
 
     private static final Duration FAULTY_PHASE = Duration.ofMinutes(3);
     private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(30);
+
+    /** The longest in a {@link Scenario}. Each poison message holds its topic for this long. */
+    private static final Duration HANG_UP_TIMEOUT = Duration.ofMinutes(5);
     /** By then, whatever was in flight at a pause has been acknowledged or has timed out. */
     private static final Duration PAUSE_COMPLETE = Duration.ofSeconds(100);
 
@@ -88,7 +91,11 @@ final class Simulation {
         int published = ledger.size();
         Map<String, List<Message>> probes = new TreeMap<>();
         boolean drained = false;
-        for (long end = scheduler.nanoTime() + RECOVERY_LIMIT.toNanos(); !drained && scheduler.nanoTime() < end; ) {
+        long poisonMessages = ledger.pending(published).stream()
+                .filter(message -> message.poison)
+                .count();
+        Duration limit = RECOVERY_LIMIT.plus(HANG_UP_TIMEOUT.multipliedBy(poisonMessages));
+        for (long end = scheduler.nanoTime() + limit.toNanos(); !drained && scheduler.nanoTime() < end; ) {
             // New messages show that the subscriptions work, and that the remote accepts other topics.
             for (String route : world.scenario.routes()) {
                 probes.computeIfAbsent(route, any -> new ArrayList<>()).add(world.publish(route, "probe", 1, 0, false));

@@ -171,7 +171,9 @@ public final class HangUpPolicy {
         }
     }
 
-    /** The remote has acknowledged the retry of a parked topic, which may be a later message than the one that hung up. */
+    /**
+     * The remote has acknowledged the retry of a parked topic, which may be a later message than the one that hung up.
+     */
     public synchronized void retryAccepted(HangUp hangUp, long offset, long now) {
         nextRetryNanos = now;
         if (hangUp.byRemote() && hangUp.offset() == offset) {
@@ -236,8 +238,8 @@ public final class HangUpPolicy {
     }
 
     /**
-     * Chooses what a sender retries now; null for nothing. A sender with a retry that is due keeps its place in the line
-     * until it gets its turn or calls {@link #leave}.
+     * Chooses what a sender retries now; null for nothing. A sender with a retry that is due keeps its place in the
+     * line until it gets its turn or calls {@link #leave}.
      */
     public synchronized <T> @Nullable T nextRetry(Object sender, Map<T, HangUp> parked, long now) {
         if (now - nextRetryNanos < 0 && turns.contains(sender)) {

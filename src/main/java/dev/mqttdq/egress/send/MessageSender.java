@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends each message as a packet of its own. Messages that were in flight together at a close are sent one at a time. One
- * that was alone parks its topic, and is retried alone when the {@link HangUpPolicy} allows it.
+ * Sends each message as a packet of its own. Messages that were in flight together at a close are sent one at a time.
+ * One that was alone parks its topic, and is retried alone when the {@link HangUpPolicy} allows it.
  */
 public final class MessageSender extends Sender implements Delivery.Owner {
 

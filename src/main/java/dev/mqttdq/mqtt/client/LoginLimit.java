@@ -289,8 +289,8 @@ final class LoginLimit {
     }
 
     /**
-     * Opens a second connection beside an idle one. It requests the same session expiry and acknowledges nothing, so the
-     * session and its QoS 1 and 2 messages survive if it displaces the first. Each step holds the limit's lock.
+     * Opens a second connection beside an idle one. It requests the same session expiry and acknowledges nothing, so
+     * the session and its QoS 1 and 2 messages survive if it displaces the first. Each step holds the limit's lock.
      */
     private final class Check implements ConnectionListener<BrokerConnection> {
         private final Login first;

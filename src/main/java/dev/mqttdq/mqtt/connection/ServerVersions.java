@@ -43,7 +43,10 @@ public final class ServerVersions {
         return server;
     }
 
-    /** Begins a negotiation. Returns whether the last MQTT 5 CONNECT got no response, for which the version may be to blame. */
+    /**
+     * Begins a negotiation. Returns whether the last MQTT 5 CONNECT got no response, for which the version may be to
+     * blame.
+     */
     synchronized boolean begin(ServerAddress address) {
         Server server = of(address);
         if (server.version == null && store != null) {

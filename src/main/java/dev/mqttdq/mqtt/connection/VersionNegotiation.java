@@ -58,7 +58,9 @@ final class VersionNegotiation {
         return step == Step.RETRY_V5;
     }
 
-    /** Why an attempt without a CONNACK does not fall back, as a suffix for its error; empty if that is not the reason. */
+    /**
+     * Why an attempt without a CONNACK does not fall back, as a suffix for its error; empty if that is not the reason.
+     */
     String whyNoFallback() {
         if ((step == Step.TRY_V5 || step == Step.RETRY_V5) && known.hasAcceptedV5(server)) {
             return "; the server supported MQTT 5 before, so there is no fallback to 3.1.1 (if it no longer does, set proto_ver = v4)";

@@ -56,6 +56,25 @@ class QueueLimitsTest extends EngineContract {
     }
 
     @Test
+    void anEvictionHandlerGetsExactlyTheExcessBytesInEachRound() {
+        List<StoredMessage> evicted = new CopyOnWriteArrayList<>();
+        long each = (long) "a/b".length() + "0000".length() + 22;
+        try (QueueFixture queue =
+                open(new QueueLimits(NEVER, 3 * each, NEVER, (message, reason) -> evicted.add(message)))) {
+            append(queue, 0, 5);
+            assertThat(queue.settledSnapshot().messages()).isEqualTo(5);
+            assertThat(numbers(evicted)).containsExactly(0, 1);
+            evicted.forEach(message -> queue.queue.settle(message.offset(), Settlement.dropped(DropReason.LIMIT)));
+            assertThat(queue.settledSnapshot().messages()).isEqualTo(3);
+
+            append(queue, 5, 6);
+
+            assertThat(queue.settledSnapshot().messages()).isEqualTo(4);
+            assertThat(numbers(evicted)).containsExactly(0, 1, 2);
+        }
+    }
+
+    @Test
     void enforcesTheByteLimit() {
         try (QueueFixture queue = open(QueueLimits.NONE)) {
             append(queue, 0, 10);
