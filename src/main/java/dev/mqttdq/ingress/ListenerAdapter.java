@@ -21,7 +21,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -130,9 +129,8 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
 
     @Override
     public synchronized IngressState state() {
-        List<SourceWarning> warnings = Stream.concat(
-                        sources.warning(loop.nanoTime()).stream(), monitor.warnings().stream())
-                .toList();
+        monitor.publishRefused(sources.recentlyUnroutedTopic(loop.nanoTime()));
+        List<SourceWarning> warnings = monitor.warnings();
         if (leaving) {
             boolean idle = pending.isEmpty();
             return new IngressState(

@@ -71,7 +71,7 @@ final class ListenerSocket {
     }
 
     private Channel bind(int port, boolean webSocket) throws IOException {
-        int most = context.limits().unsentBytes();
+
         String address = settings.address();
         ChannelFuture bound = new ServerBootstrap()
                 .group(loops)
@@ -80,7 +80,7 @@ final class ListenerSocket {
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 // The only way to detect a dead client that has no MQTT keep-alive.
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
-                .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(most / 2, most))
+
                 // A paused connection or an incomplete packet retains its whole read buffer.
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator(64, 1024, READ_BYTES))
                 .childHandler(new ChannelInitializer<SocketChannel>() {
@@ -113,6 +113,8 @@ final class ListenerSocket {
             channel.close();
             return;
         }
+        int maxUnsent = context.limits().unsentBytes();
+        channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(maxUnsent / 2, maxUnsent));
         PacketFramer framer = new PacketFramer(context.limits().packetBytes());
         ChannelPipeline pipeline = channel.pipeline().addLast(framer.readBlocker());
         if (tls != null) {

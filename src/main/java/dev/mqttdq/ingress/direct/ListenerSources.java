@@ -1,10 +1,7 @@
 package dev.mqttdq.ingress.direct;
 
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
-import dev.mqttdq.message.Printable;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -60,14 +57,8 @@ public final class ListenerSources {
     }
 
     /** Many clients ignore a refusal, so each flow shows it: any of them may have the wrong filter. */
-    public Optional<SourceWarning> warning(long nowNanos) {
-        return Optional.ofNullable(lastUnrouted)
-                .filter(last -> nowNanos - last.atNanos < REFUSAL_VISIBLE_NANOS)
-                .map(last -> new SourceWarning(
-                        "publish_refused",
-                        "the listener refused a message for " + Printable.of(last.topic)
-                                + ", which no bridge or queue takes",
-                        "Add the topic to a filter with source = listener, set local.server, or deny it in the listener's rules",
-                        true));
+    public @Nullable String recentlyUnroutedTopic(long nowNanos) {
+        Unrouted last = lastUnrouted;
+        return last != null && nowNanos - last.atNanos < REFUSAL_VISIBLE_NANOS ? last.topic : null;
     }
 }

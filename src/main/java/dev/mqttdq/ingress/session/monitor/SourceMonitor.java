@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +27,7 @@ public final class SourceMonitor {
         BROKER_DROPS(true),
         BROKER_QUEUE_FULL(true),
         MESSAGE_DISCARDED(true),
+        PUBLISH_REFUSED(false),
         BATCH_LOST(true),
         RECEIPT_FAILED(true),
         SHARED_SUBSCRIPTION_UNVERIFIED(false),
@@ -122,6 +124,19 @@ public final class SourceMonitor {
     /** Not logged, because it is the normal state with most brokers. */
     void lossUnobservable(String message, String advice) {
         show(Kind.LOSS_UNOBSERVABLE, false, message, advice);
+    }
+
+    /** Shows that nothing took a message at the listener, which logs it. Null clears that. */
+    public void publishRefused(@Nullable String topic) {
+        if (topic == null) {
+            clear(Kind.PUBLISH_REFUSED);
+        } else {
+            show(
+                    Kind.PUBLISH_REFUSED,
+                    true,
+                    "the listener refused a message for " + Printable.of(topic) + ", which no bridge or queue takes",
+                    "Add the topic to a filter with source = listener, set local.server, or deny it in the listener's rules");
+        }
     }
 
     /** Does not degrade the status, because the bridge keeps its guarantees. */
