@@ -14,7 +14,11 @@ import java.util.function.LongSupplier;
 
 /** The package-private queue manager, for the simulation. */
 public record QueueAssembly(
-        LifecycleManager<?> lifecycle, MessageQueues operations, QueueSubscriptions subscriptions, Runnable quiesce) {
+        LifecycleManager<?> lifecycle,
+        MessageQueues operations,
+        QueueSubscriptions subscriptions,
+        Runnable quiesce,
+        QueueRegistry registry) {
 
     public static QueueAssembly of(
             ActiveConfiguration configuration,
@@ -31,6 +35,6 @@ public record QueueAssembly(
                 () -> "%016x".formatted(network.random().nextLong()));
         QueueManager manager = QueueConfiguration.manager(
                 configuration, engine, partitions, flows, clock, nanoTime, network, registry, new OneInstance());
-        return new QueueAssembly(manager, manager, manager, manager::quiesce);
+        return new QueueAssembly(manager, manager, manager, manager::quiesce, registry);
     }
 }

@@ -75,7 +75,8 @@ final class Faults {
         boolean atReceiver = receiver != null && random.nextBoolean();
         String changed = atReceiver ? receiver : route;
         Host host = scenario.isBatched() ? world.pick(hosts.all()) : hosts.of(route);
-        Link link = host.link(port);
+        ModelDevice device = port == Scenario.LOCAL_PORT ? world.devices.get(route) : null;
+        Link link = device == null ? host.link(port) : device.link;
         Duration duration = Duration.ofMillis(random.nextInt(world.pick(List.of(2_000, 20_000, 150_000))));
         world.trace.fault("%s (where it applies: %s, %s, %s, %d ms)"
                 .formatted(fault, host.name, broker.name, changed, duration.toMillis()));
@@ -86,7 +87,10 @@ final class Faults {
             world.ledger.writesFail(host.name);
         }
         switch (fault) {
-            case CUT -> host.links().stream().filter(any -> any.leadsTo(broker)).forEach(Link::cut);
+            case CUT ->
+                host.links().stream()
+                        .filter(any -> any.equals(link) || any.leadsTo(broker))
+                        .forEach(Link::cut);
             case OUTAGE -> impair(link, Link.State.REFUSING, duration);
             case SILENT_LINK -> impair(link, Link.State.SILENT, duration);
             case ONE_WAY_LINK -> impair(link, Link.State.ONE_WAY, duration);

@@ -54,6 +54,12 @@ final class Host {
         links.put(Scenario.LOCAL_PORT, new Link(world.scheduler, local, Duration.ofMillis(1)));
         links.put(Scenario.REMOTE_PORT, new Link(world.scheduler, world.remote, world.latency));
         links.put(Scenario.FALLBACK_PORT, new Link(world.scheduler, world.remote, world.latency));
+        if (isMain()) {
+            for (ModelDevice device : world.devices.values()) {
+                links.put(-links.size(), device.link);
+                device.keepConnected(() -> service.accept(device.link));
+            }
+        }
         boot();
     }
 

@@ -39,6 +39,11 @@ final class Scenario {
     static final String LISTENER = "tap";
 
     static final Duration RECEIVER_COMMIT_INTERVAL = Duration.ofMillis(100);
+    private static final String OPEN_LISTENER = """
+            listener.allow_anonymous = true
+            listener.rules = [{ allow = true, publish = true, topics = ["#"] }, { allow = true, topics = ["$queue/#"] }]
+            """;
+
     static final String BATCH_TOPIC = "batches/";
 
     /** These are chosen once for each bridge, because they determine its {@link Route} or its data. */
@@ -125,6 +130,8 @@ final class Scenario {
     private final int consumers;
     private final String defaults;
     private final boolean batched;
+    private final boolean direct;
+    private boolean queueAtRemote;
     /** By sender. */
     private final Map<String, String> receivers = new TreeMap<>();
     /** The bridges that have a host to themselves, which is named after them. */
@@ -133,7 +140,9 @@ final class Scenario {
     private final Map<String, Configuration> configurations = new TreeMap<>();
     private String remote = "";
 
-    Scenario(Random random, Path directory) {
+    /** @param direct whether the clients of the main host use its listener */
+    Scenario(Random random, Path directory, boolean direct) {
+        this.direct = direct;
         this.random = random;
         this.directory = directory;
         defaults = random.nextBoolean() ? "v1" : "v2";
@@ -163,6 +172,9 @@ final class Scenario {
             if (consumers > 0) {
                 fixed.put(QUEUE, "topic_filter = \"" + QUEUE + "/#\"" + choose(FIXED_QUEUE_SETTINGS));
                 reloadable.put(QUEUE, choose(QUEUE_SETTINGS));
+                queueAtRemote = direct
+                        && random.nextInt(4) == 0
+                        && !remote.matches(".*(max_packet_size|session_expiry_s|retain_handling).*");
             }
         } while (!hosts().stream().allMatch(this::load));
         boolean limitsSize = remote.contains("max_packet_size = " + MAX_PACKET_BYTES);
@@ -324,6 +336,25 @@ final class Scenario {
         return renamed.contains(route) ? route + "b" : route;
     }
 
+    boolean isDirect() {
+        return direct;
+    }
+
+    boolean startsAtListener(String route) {
+        return direct && hostOf(route).equals(MAIN_HOST) && !hasRemoteSource(route);
+    }
+
+    boolean hasRemoteSource(String route) {
+        return startsAtRemote(route) || (queueAtRemote && route.equals(QUEUE));
+    }
+
+    private String source(String route) {
+        if (startsAtListener(route)) {
+            return ", source = listener";
+        }
+        return queueAtRemote && route.equals(QUEUE) ? ", source = r" : "";
+    }
+
     static boolean startsAtRemote(String route) {
         return route.startsWith("down");
     }
@@ -374,7 +405,7 @@ final class Scenario {
                 .formatted(
                         route.equals(QUEUE) ? "queues.declare" : "bridges",
                         name,
-                        fixed.get(route),
+                        fixed.get(route) + source(route),
                         reloadable.get(route).replace("NAME", name),
                         renamed.contains(route) ? ", renamed_from = " + route : "",
                         disabled.contains(route) ? ", enable = false" : "");
@@ -384,6 +415,7 @@ final class Scenario {
         return "defaults = " + defaults
                 + "\nlocal.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
                         .formatted(LOCAL_PORT, REMOTE_PORT, remote.replace("HOST", host))
+                + (direct ? OPEN_LISTENER : "")
                 + fixed.keySet().stream()
                         .filter(route ->
                                 !removed.contains(route) && hostOf(route).equals(host))

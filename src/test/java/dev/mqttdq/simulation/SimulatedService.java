@@ -11,6 +11,8 @@ import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.listener.ListenerAssembly;
+import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.QueueAssembly;
@@ -133,6 +135,8 @@ final class SimulatedService implements ActiveConfiguration {
     private @Nullable ObservedLogs logs;
     private @Nullable BridgeAssembly bridges;
     private @Nullable QueueAssembly queues;
+    private @Nullable ListenerAssembly listener;
+    private @Nullable SimulatedLoop listenerThread;
 
     /** @param endsSessions whether unused broker sessions may exist, which are ended without a lease */
     SimulatedService(World world, Host host, IntegrationFlowContext flows, BooleanSupplier endsSessions) {
@@ -170,8 +174,34 @@ final class SimulatedService implements ActiveConfiguration {
         queues = QueueAssembly.of(this, engine, partitions, registry, network, nanoTime, clock);
         queues.lifecycle().start();
         bridges.lifecycle().start();
-        if (host.isMain()) {
+        if (host.isMain() && world.scenario.isDirect()) {
+            listenerThread = (SimulatedLoop) platform.nextIoThread();
+            EventLoop loop = new EventLoop(listenerThread, "queue", "listener", "io", nanoTime, platform);
+            listener = new ListenerAssembly(
+                    this::current,
+                    queues,
+                    registry,
+                    engine.catalog(),
+                    network,
+                    loop,
+                    world.pick(List.of(30_000L, 32L << 20)));
+            world.consumers.connect(world.wireConsumers.at(this));
+        } else if (host.isMain()) {
             world.consumers.connect(queues.subscriptions());
+        }
+    }
+
+    /** Connects the client at the far end of the link to the listener. Does nothing while that is not running. */
+    void accept(Link link) {
+        if (listener != null && platform.isAlive()) {
+            listenerThread.execute(() -> {
+                SimulatedChannel channel = new SimulatedChannel(port -> link);
+                listenerThread.register(channel);
+                listener.accept(channel);
+                if (!channel.connect(channel.remoteAddress()).isSuccess()) {
+                    channel.close();
+                }
+            });
         }
     }
 

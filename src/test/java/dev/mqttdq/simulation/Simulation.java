@@ -102,6 +102,7 @@ final class Simulation {
             }
             hosts.runFor(Duration.ofSeconds(10));
             drained = ledger.pending(published).isEmpty()
+                    && world.devices.values().stream().allMatch(device -> device.hasFinished(published))
                     && overwritten().isEmpty()
                     && probes.values().stream().allMatch(sent -> sent.stream().anyMatch(one -> one.deliveries > 0));
         }
@@ -124,8 +125,9 @@ final class Simulation {
     }
 
     private List<Message> retained() {
-        return Stream.of(world.local, world.remote)
-                .flatMap(broker -> broker.retained().stream())
+        return Stream.concat(
+                        world.devices.values().stream().flatMap(ModelDevice::retained),
+                        Stream.of(world.local, world.remote).flatMap(broker -> broker.retained().stream()))
                 .toList();
     }
 

@@ -3,7 +3,9 @@ package dev.mqttdq.simulation;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Everything around the hosts of the service. */
@@ -18,6 +20,11 @@ final class World {
     final ModelBroker local;
     final ModelBroker remote;
     final ModelConsumers consumers;
+    final WireConsumers wireConsumers;
+
+    /** By route, for those whose source is the listener. */
+    final Map<String, ModelDevice> devices = new TreeMap<>();
+
     /** Between each host and the remote broker. */
     final Duration latency;
 
@@ -31,7 +38,7 @@ final class World {
         sizes = Sizes.choose(new Random(seeds.nextLong()));
         scheduler = new Scheduler(random);
         trace = new Trace(scheduler);
-        scenario = new Scenario(random, directory);
+        scenario = new Scenario(random, directory, seeds.nextInt(Integer.getInteger("simulation.directOneIn", 4)) == 0);
         ledger = new Ledger(scheduler, trace, scenario::route);
         boolean profiled =
                 scenario.configuration(Scenario.MAIN_HOST).remotes().get("r").profile() != null;
@@ -45,6 +52,10 @@ final class World {
         consumers =
                 new ModelConsumers(scheduler, ledger, scenario.consumers(), Duration.ofMillis(pick(List.of(1, 200))));
         latency = Duration.ofMillis(pick(List.of(2, 30, 300)));
+        wireConsumers = new WireConsumers(scheduler, ledger.reach);
+        scenario.routes().stream()
+                .filter(scenario::startsAtListener)
+                .forEach(route -> devices.put(route, new ModelDevice(route, this)));
     }
 
     <T> T pick(List<T> choices) {
@@ -54,7 +65,11 @@ final class World {
     /** A device publishes at the route's source. */
     Message publish(String route, String topic, int qos, int bytes, boolean poison) {
         Message message = ledger.create(route, route + "/" + topic, qos, bytes, poison);
-        (Scenario.startsAtRemote(route) ? remote : local).publish(message);
+        if (devices.containsKey(route)) {
+            devices.get(route).publish(message);
+        } else {
+            (scenario.hasRemoteSource(route) ? remote : local).publish(message);
+        }
         return message;
     }
 }

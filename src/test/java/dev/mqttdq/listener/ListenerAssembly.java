@@ -1,0 +1,65 @@
+package dev.mqttdq.listener;
+
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.listener.publish.ConfiguredRouting;
+import dev.mqttdq.listener.publish.Destination;
+import dev.mqttdq.listener.publish.Routing;
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.queues.QueueAssembly;
+import dev.mqttdq.store.catalog.Catalog;
+import dev.mqttdq.testkit.OneInstance;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.Channel;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.function.Supplier;
+import org.springframework.boot.ssl.DefaultSslBundleRegistry;
+
+/** The listener without its port and thread, for the simulation. */
+public final class ListenerAssembly {
+
+    private final ListenerContext context;
+
+    public ListenerAssembly(
+            Supplier<Configuration> configuration,
+            QueueAssembly queues,
+            Flows flows,
+            Catalog catalog,
+            Network network,
+            EventLoop loop,
+            long publishBytes) {
+        Routing routing = withoutLocalBroker(new ConfiguredRouting(
+                configuration, queues.registry(), flows.listenerSources(), new OneInstance(), network, loop::nanoTime));
+        Access access = new Access(configuration.get().queues().listener(), new Secret("peers"));
+        QueueListener.Environment environment = new QueueListener.Environment(
+                new DefaultSslBundleRegistry(),
+                new SimpleMeterRegistry(),
+                loop::nanoTime,
+                routing,
+                () -> PacketIds.nextRange(catalog, network.random()),
+                Limits.DEFAULT);
+        context = ListenerContext.of(
+                queues.subscriptions(), () -> access, environment, loop, network.random(), publishBytes);
+        context.sessions().usePacketIdRange(environment.packetIdRange().getAsInt());
+        routing.reportPort(true, null);
+    }
+
+    /** The messages of a removed bridge are then refused, so that every acknowledgement stands for a write. */
+    private static Routing withoutLocalBroker(Routing routing) {
+        return (Routing) Proxy.newProxyInstance(
+                Routing.class.getClassLoader(), new Class<?>[] {Routing.class}, (proxy, method, arguments) -> {
+                    Object result = method.invoke(routing, arguments);
+                    return result instanceof List<?> found && found.contains(Destination.LOCAL_BROKER)
+                            ? List.of()
+                            : result;
+                });
+    }
+
+    /** Call it on the listener's loop. */
+    public void accept(Channel channel) {
+        ListenerSocket.accept(channel, null, false, context);
+    }
+}
