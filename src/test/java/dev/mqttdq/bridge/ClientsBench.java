@@ -103,7 +103,19 @@ final class ClientsBench {
         return new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT);
     }
 
-    private static void awaitSuccess(Process process) throws IOException, InterruptedException {
+    /** The retained message shows that the subscription exists. */
+    static Process subscribe(Mosquitto remote, int messages, Path arrivals) throws Exception {
+        awaitSuccess(client("mosquitto_pub", remote, "-t", "fwd/ready", "-r", "-m", "1")
+                .start());
+        Process subscriber = client(
+                        "mosquitto_sub", remote, "-t", "fwd/#", "-F", "%U", "-C", Integer.toString(messages + 1))
+                .redirectOutput(arrivals.toFile())
+                .start();
+        await().atMost(PATIENCE).until(() -> Files.size(arrivals) > 0);
+        return subscriber;
+    }
+
+    static void awaitSuccess(Process process) throws IOException, InterruptedException {
         if (!process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
             process.destroyForcibly();
             throw new IOException("a mosquitto client failed or timed out");
@@ -135,7 +147,7 @@ final class ClientsBench {
         }
 
         double live() throws Exception {
-            Process subscriber = subscribe();
+            Process subscriber = subscribe(remote, MESSAGES, arrivals);
             publish();
             return rate(subscriber);
         }
@@ -147,7 +159,7 @@ final class ClientsBench {
             // The remote keeps nothing, so the subscriber must connect before the bridge does.
             freeze();
             remote.start();
-            Process subscriber = subscribe();
+            Process subscriber = subscribe(remote, MESSAGES, arrivals);
             thaw();
             return rate(subscriber);
         }
@@ -156,18 +168,6 @@ final class ClientsBench {
             awaitSuccess(client("mosquitto_pub", local(), "-t", "devices/7", "-l")
                     .redirectInput(payloads.toFile())
                     .start());
-        }
-
-        /** The retained message shows that the subscription exists. */
-        private Process subscribe() throws Exception {
-            awaitSuccess(client("mosquitto_pub", remote, "-t", "fwd/ready", "-r", "-m", "1")
-                    .start());
-            Process subscriber = client(
-                            "mosquitto_sub", remote, "-t", "fwd/#", "-F", "%U", "-C", Integer.toString(MESSAGES + 1))
-                    .redirectOutput(arrivals.toFile())
-                    .start();
-            await().atMost(PATIENCE).until(() -> Files.size(arrivals) > 0);
-            return subscriber;
         }
 
         /** From the first message to the last, so that the back-off before a reconnect does not count. */
