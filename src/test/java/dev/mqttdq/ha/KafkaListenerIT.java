@@ -1,0 +1,56 @@
+package dev.mqttdq.ha;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.testkit.KafkaCluster;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.Subscriber;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("system")
+@Tag("kafka")
+class KafkaListenerIT {
+
+    @Test
+    void anyInstanceAcknowledgesOnlyWhatKafkaHas(@TempDir Path directory) {
+        String config = Site.bridge("a", "a/#", "source = listener") + """
+                queues.declare.jobs { source = listener, topic_filter = "a/#", is_lastvalue = false }
+                queues.listener.rules = [{ allow = true, publish = true, topics = ["a/#"] }]
+                """;
+        try (Site site = new Site(KafkaCluster.shared(), "listener", directory, 2, config);
+                Subscriber cloud = Subscriber.to(site.remote, "a/#")) {
+            site.startAll();
+            site.awaitBalanced(2);
+            site.any().send("POST", "/bridges/a/pause", "");
+            Site.Instance owner = site.ownerOfBridge("a");
+            Site.Instance other = site.other(owner);
+            try (Publisher near = Publisher.to("tcp://127.0.0.1:" + owner.listenerPort);
+                    Publisher far = Publisher.to("tcp://127.0.0.1:" + other.listenerPort)) {
+                near.publishEach(500, 2, "a/near");
+                far.publishEach(500, 1, "a/far");
+                assertThat(near.awaitAcknowledged() + far.awaitAcknowledged()).isZero();
+
+                far.publishEach(150, 1, "a/far");
+                owner.process().kill();
+                site.awaitBalanced(2);
+                int failed = far.awaitAcknowledged();
+                far.reconnect();
+                far.publishEach(100, 1, "a/far");
+                assertThat(far.awaitAcknowledged()).isEqualTo(failed);
+
+                other.send("POST", "/bridges/a/resume", "");
+                Site.eventually(() -> List.of(near, far)
+                        .forEach(device -> assertThat(cloud.log().missing(device.acknowledged(), topic -> topic))
+                                .isEmpty()));
+                assertThat(cloud.log().outOfOrder()).isEmpty();
+                assertThat(other.queue("jobs").at("/stats/messages").asInt())
+                        .isGreaterThanOrEqualTo(near.acknowledgedCount() + far.acknowledgedCount());
+            }
+            site.assertNoBugIsLogged();
+        }
+    }
+}
