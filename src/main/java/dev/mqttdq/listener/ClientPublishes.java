@@ -31,7 +31,16 @@ final class ClientPublishes implements PacketFramer.Gate {
     /** Refusals and repeats hold no reservation, but wait for their turn here. */
     private static final int MAX_UNACKNOWLEDGED = 4_096;
 
-    private record Unacknowledged(int packetId, Qos qos, Publication publication) {}
+    /** A bridge of mosquitto reports its state below this topic at each connect, and so could never stay connected. */
+    private static final String BRIDGE_STATE = "$SYS/broker/connection/";
+
+    /** @param ignored whether it is acknowledged although it was denied */
+    private record Unacknowledged(int packetId, Qos qos, Publication publication, boolean ignored) {
+
+        Outcome outcome() {
+            return ignored ? Outcome.ACCEPTED : publication.outcome();
+        }
+    }
 
     private final ClientHandler client;
     private final Session session;
@@ -151,10 +160,12 @@ final class ClientPublishes implements PacketFramer.Gate {
                 session.repeats().add(publish, publication);
             }
         }
+        boolean deniedWithoutCode = !mqtt5 && publication.outcome() == Outcome.DENIED;
+        boolean ignored = deniedWithoutCode && publish.topic().startsWith(BRIDGE_STATE);
         if (publish.qos() != Qos.AT_MOST_ONCE) {
-            unacknowledged.add(new Unacknowledged(publish.packetId(), publish.qos(), publication));
+            unacknowledged.add(new Unacknowledged(publish.packetId(), publish.qos(), publication, ignored));
         }
-        if (!mqtt5 && publication.outcome() == Outcome.DENIED) {
+        if (deniedWithoutCode && !ignored) {
             // MQTT 3.1.1 section 3.3.5 leaves the choice between acknowledging it and this.
             client.violated(Disconnect.NOT_AUTHORIZED, "PUBLISH denied by the ACL rules");
         }
@@ -168,9 +179,7 @@ final class ClientPublishes implements PacketFramer.Gate {
 
     /** Sends all acknowledgements that are due, in one write. */
     void acknowledge() {
-        if (closed
-                || unacknowledged.isEmpty()
-                || unacknowledged.element().publication.outcome() == Outcome.PENDING) {
+        if (closed || unacknowledged.isEmpty() || unacknowledged.element().outcome() == Outcome.PENDING) {
             return;
         }
         if (unacknowledged.size() >= MAX_UNACKNOWLEDGED) {
@@ -179,7 +188,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         ByteBuf packets = Unpooled.buffer(16);
         Unacknowledged next;
         PubAck code;
-        while ((next = unacknowledged.peek()) != null && (code = codeOf(next.publication.outcome())) != null) {
+        while ((next = unacknowledged.peek()) != null && (code = codeOf(next.outcome())) != null) {
             if (code != PubAck.SUCCESS && !mqtt5) {
                 closed = true;
                 break;

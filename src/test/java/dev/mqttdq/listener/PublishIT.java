@@ -163,6 +163,22 @@ class PublishIT {
         assertThat(a.texts()).containsExactly("qos 2", "qos 2", "qos 1", "qos 1");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"10 0d 0004 4d515454 84 02 003c 0001 62", "10 0f 0006 4d5149736470 83 02 003c 0001 62"})
+    void acceptsAMosquittoBridgeWithItsDefaults(String connect) {
+        try (WireClient bridge = WireClient.open(fixture.port())) {
+            bridge.sendHex(connect);
+            bridge.next(MqttMessageType.CONNACK);
+            bridge.publish("$SYS/broker/connection/b/state", "1", 1, 1);
+            bridge.publish("a/1", "pushed", 1, 2);
+
+            assertThat(bridge.nextReply(PUBACK, 1)).isZero();
+            assertThat(bridge.nextReply(PUBACK, 2)).isZero();
+            assertThat(a.texts()).containsExactly("pushed");
+            assertThat(fixture.refusedPublishes("denied")).isOne();
+        }
+    }
+
     /** MQTT-3.3.2-14. */
     @Test
     void aWildcardInTheResponseTopicIsAProtocolError() {

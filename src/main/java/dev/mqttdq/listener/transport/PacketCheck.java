@@ -143,7 +143,9 @@ public final class PacketCheck {
 
     private void connect(int fixed, ByteBuf in) throws Refused {
         ByteBuf name = bytes(in);
-        int version = in.readUnsignedByte();
+        // A bridge of mosquitto sets the top bit by default (try_private), which the codec does not know.
+        int version = in.readUnsignedByte() & 0x7f;
+        in.setByte(in.readerIndex() - 1, version);
         boolean known = name.toString(StandardCharsets.UTF_8).equals("MQTT") && (version == 4 || version == MQTT_5);
         if (!known) {
             // The codec rejects unknown versions, and MQTT 3.1 has fewer rules.
