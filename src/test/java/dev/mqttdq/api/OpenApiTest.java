@@ -241,7 +241,7 @@ class OpenApiTest {
                 yield object;
             }
             case "array" -> JSON.createArrayNode().add(exampleOf(schema.path("items")));
-            case "integer" ->
+            case "integer", "number" ->
                 JSON.getNodeFactory().numberNode(schema.path("minimum").asInt(0));
             case "boolean" -> JSON.getNodeFactory().booleanNode(false);
             default -> JSON.getNodeFactory().stringNode("");
