@@ -673,6 +673,9 @@ final class Ledger {
         if (last == null || last.equals(current)) {
             return null;
         }
+        if (last.mayBeLostFromLog && last.excuse != null && last.receptions > 0) {
+            return "a delayed batch overwrote it, whose sender had lost it with queue.sync = os";
+        }
         if (last.inDelayedBatch) {
             return "a delayed batch without receipts overwrote it";
         }
