@@ -37,7 +37,7 @@ class Api {
     switch ([schema.type].flat()[0]) {
       case 'object': return Object.fromEntries(Object.entries(schema.properties ?? {}).map(([key, value]) => [key, this.example(value)]));
       case 'array': return [this.example(schema.items)];
-      case 'integer': return schema.minimum ?? 0;
+      case 'integer': case 'number': return schema.minimum ?? 0;
       case 'boolean': return false;
       default: return '';
     }
