@@ -129,8 +129,11 @@ public final class TlsClients {
                     throw unusable(broker.ssl(), e);
                 }
             }
-            entry = new Entry(contents, renewed);
-            clients.put(key, entry);
+            // Connections that start together must share one client, or all but one lose their TLS sessions.
+            entry = clients.merge(
+                    key,
+                    new Entry(contents, renewed),
+                    (present, created) -> present.contents().equals(contents) ? present : created);
         }
         return entry.client();
     }
