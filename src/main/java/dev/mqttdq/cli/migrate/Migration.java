@@ -42,12 +42,16 @@ public final class Migration {
             "message_queues/registry.json",
             "local-sessions.properties",
             "local-sessions.properties.drops",
+            "local-sessions.properties.node-drops",
+            "local-sessions.properties.owners",
             "local-sessions.properties.shared",
             "local-sessions.properties.protocols",
             "local-sessions.properties.exclusive",
             "server-versions.properties",
             "queue-sessions.properties",
             "queue-sessions.properties.drops",
+            "queue-sessions.properties.node-drops",
+            "queue-sessions.properties.owners",
             "queue-sessions.properties.protocols",
             "audit.log");
     private static final List<String> DOCUMENT_GROUPS =

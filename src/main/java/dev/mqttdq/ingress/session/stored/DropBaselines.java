@@ -21,8 +21,16 @@ public final class DropBaselines {
 
     private final StoredProperties byClientId;
 
+    /** A document of its own, so that the other keeps its released format. */
+    private final StoredProperties byNode;
+
     DropBaselines(Catalog catalog, String key) {
-        byClientId = new StoredProperties(
+        byClientId = open(catalog, key + ".drops");
+        byNode = open(catalog, key + ".node-drops");
+    }
+
+    private static StoredProperties open(Catalog catalog, String key) {
+        return new StoredProperties(
                 catalog,
                 key,
                 VERSION,
@@ -33,16 +41,20 @@ public final class DropBaselines {
 
     /** @param node of a broker that has a counter on each node; otherwise empty */
     public long get(String clientId, String node) {
-        String count = byClientId.get(key(clientId, node));
+        String count = document(node).get(key(clientId, node));
         return count != null && COUNT.matcher(count).matches() ? Long.parseLong(count) : UNKNOWN;
     }
 
     public void put(String clientId, String node, long count) {
         if (get(clientId, node) == UNKNOWN) {
             // Node names can change with each restart of a container.
-            nodeKeys(clientId).skip(MAX_NODES - 1).forEach(key -> byClientId.put(key, null));
+            nodeKeys(clientId).skip(MAX_NODES - 1).forEach(key -> byNode.put(key, null));
         }
-        byClientId.put(key(clientId, node), Long.toString(count));
+        document(node).put(key(clientId, node), Long.toString(count));
+    }
+
+    private StoredProperties document(String node) {
+        return node.isEmpty() ? byClientId : byNode;
     }
 
     private static String key(String clientId, String node) {
@@ -50,11 +62,11 @@ public final class DropBaselines {
     }
 
     private Stream<String> nodeKeys(String clientId) {
-        return byClientId.names().stream().filter(key -> key.startsWith(clientId + NODE_SEPARATOR));
+        return byNode.names().stream().filter(key -> key.startsWith(clientId + NODE_SEPARATOR));
     }
 
     void remove(String clientId) {
         byClientId.put(clientId, null);
-        nodeKeys(clientId).forEach(key -> byClientId.put(key, null));
+        nodeKeys(clientId).forEach(key -> byNode.put(key, null));
     }
 }

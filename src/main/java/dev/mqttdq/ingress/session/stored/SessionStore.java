@@ -66,7 +66,7 @@ public final class SessionStore {
 
     public SessionStore(Catalog catalog, String key) {
         owners = new SessionOwners(catalog, key + ".owners");
-        dropBaselines = new DropBaselines(catalog, key + ".drops");
+        dropBaselines = new DropBaselines(catalog, key);
         // A session works without its entry; only a later change of its filter might not be noticed.
         Consumer<String> onFailure = reason -> {
             log.warn("Cannot save the broker sessions: {}", reason);
