@@ -664,14 +664,17 @@ final class Ledger {
 
     private @Nullable String whyNotLast(Message current) {
         Message last = last(current.topic);
-        if (current.excuse != null) {
-            return current.excuse;
+        if (DISABLED.equals(current.excuse)) {
+            return DISABLED;
         }
         if (current.mayBeLostFromLog) {
             return "the power failed with queue.sync = os";
         }
         if (last == null || last.equals(current)) {
             return null;
+        }
+        if (current.excuse != null && last.excuse != null) {
+            return current.excuse;
         }
         if (last.mayBeLostFromLog && last.excuse != null && last.receptions > 0) {
             return "a delayed batch overwrote it, whose sender had lost it with queue.sync = os";
