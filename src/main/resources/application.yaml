@@ -18,7 +18,7 @@ spring:
   cloud:
     refresh:
       # Our own binder follows each refresh; the rebinder would reset the bean in place.
-      never-refreshable: dev.mqttdq.config.reload.MqttDqProperties
+      never-refreshable: dev.mqttdq.config.reload.MqttDqProperties, dev.mqttdq.config.source.ServiceProperties
     kubernetes:
       # Requests this ConfigMap by name, which needs no permission to read others.
       config:

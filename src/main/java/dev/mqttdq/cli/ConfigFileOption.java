@@ -2,6 +2,7 @@ package dev.mqttdq.cli;
 
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.file.Disk;
 import dev.mqttdq.file.PrivateFiles;
 import java.io.IOException;
@@ -16,7 +17,6 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
@@ -81,11 +81,11 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
     }
 
     private static Optional<String> defaultFile(ConfigurableEnvironment environment) {
-        Binder binder = Binder.get(environment);
-        if (binder.bind(PROPERTY, String.class).isBound()) {
+        ServiceProperties properties = ServiceProperties.of(environment);
+        if (properties.configFile() != null) {
             return Optional.empty();
         }
-        Path directory = Path.of(binder.bind("mqtt-dq.data-dir", String.class).orElse("./data"));
+        Path directory = Path.of(properties.dataDir());
         Path file = directory.resolve("mqtt-dq.conf");
         if (Files.notExists(file) && !isManaged(environment)) {
             try {

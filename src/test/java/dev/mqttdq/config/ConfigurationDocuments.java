@@ -6,7 +6,9 @@ import dev.mqttdq.config.binding.Setting.Form;
 import dev.mqttdq.config.binding.SettingType;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.testkit.Javadoc;
+import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -17,6 +19,7 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.DefaultValue;
 import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -29,27 +32,9 @@ final class ConfigurationDocuments {
     private static final String TEMPLATE =
             "Whether subscribing with a topic filter creates a missing queue. A map enables this and holds the queue's settings.";
 
-    private static final List<ServiceProperty> SERVICE = List.of(
-            new ServiceProperty(
-                    "config-file",
-                    "",
-                    "Configuration file in HOCON, JSON or YAML. Changes to its content are hot-reloaded."),
-            new ServiceProperty("data-dir", "./data", "Directory for messages and state files."),
-            new ServiceProperty(
-                    "node-name",
-                    "",
-                    "Name of this instance. Defaults to the host name. A generated host name, such as a container ID, does not replace the name in the data directory."),
-            new ServiceProperty(
-                    "require-valid-config",
-                    "false",
-                    "Whether an invalid configuration prevents every start. Otherwise the service starts from the last good one."),
-            new ServiceProperty("viewer.username", "", "User name of the read-only account for the web UI and API."),
-            new ServiceProperty(
-                    "viewer.password", "", "Password or password hash of the read-only account. Empty disables it."),
-            new ServiceProperty(
-                    "viewer.payloads",
-                    "false",
-                    "Whether the read-only account can see payloads, user properties and correlation data."));
+    private static final List<ServiceProperty> SERVICE = ServiceProperties.byKey().entrySet().stream()
+            .map(setting -> ServiceProperty.of(setting.getKey(), setting.getValue()))
+            .toList();
 
     /** Sections whose tables list only the differences from another section. */
     private static final Map<String, String> BASE_SECTIONS =
@@ -94,10 +79,15 @@ final class ConfigurationDocuments {
 
     private ConfigurationDocuments() {}
 
-    private record ServiceProperty(String name, String defaultText, String description) {
+    private record ServiceProperty(String name, Class<?> type, String defaultText, String description) {
 
-        boolean isBoolean() {
-            return EffectiveConfiguration.asNumberOrBoolean(defaultText) instanceof Boolean;
+        static ServiceProperty of(String name, RecordComponent component) {
+            DefaultValue byDefault = component.getAnnotation(DefaultValue.class);
+            return new ServiceProperty(
+                    name,
+                    component.getType(),
+                    byDefault == null ? "" : byDefault.value()[0],
+                    withCode(Javadoc.ofComponent(component.getDeclaringRecord(), component.getName())));
         }
     }
 
@@ -173,7 +163,7 @@ final class ConfigurationDocuments {
             SERVICE.forEach(property -> table.append("| `mqtt-dq.%s` | %s | %s | %s |\n"
                     .formatted(
                             property.name(),
-                            property.isBoolean() ? value(SettingType.BOOLEAN) : "text",
+                            property.type() == Boolean.class ? value(SettingType.BOOLEAN) : "text",
                             code(property.defaultText()),
                             property.description())));
             return table.toString();
@@ -283,11 +273,8 @@ final class ConfigurationDocuments {
     /** Metadata by which editors complete {@code application.yaml}. */
     static String metadata() {
         List<Map<String, Object>> properties = new ArrayList<>();
-        SERVICE.forEach(service -> properties.add(property(
-                service.name(),
-                service.isBoolean() ? "java.lang.Boolean" : "java.lang.String",
-                service.defaultText(),
-                service.description())));
+        SERVICE.forEach(service -> properties.add(
+                property(service.name(), service.type().getName(), service.defaultText(), service.description())));
         properties.add(property(Settings.DEFAULTS, "java.lang.String", DEFAULTS.byDefault(), description(DEFAULTS)));
         sections().forEach((name, section) -> {
             if (section.hasItems()) {

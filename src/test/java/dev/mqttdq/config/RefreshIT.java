@@ -107,7 +107,8 @@ class RefreshIT {
     private JsonNode properties() throws IOException, InterruptedException {
         return JsonMapper.shared()
                 .readTree(send(ports.get(1), "GET", "/actuator/configprops/mqtt-dq", ""))
-                .findValue("properties");
+                .findValue("mqttDqProperties")
+                .path("properties");
     }
 
     private static String send(int port, String method, String path, String body)

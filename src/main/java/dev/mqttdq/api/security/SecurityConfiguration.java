@@ -4,6 +4,7 @@ import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.view.NodeCodec;
 import dev.mqttdq.cluster.view.PeerAccess;
 import dev.mqttdq.cluster.view.QueueNode;
+import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.store.catalog.Catalog;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -45,6 +47,7 @@ import org.springframework.security.web.authentication.www.BasicAuthenticationFi
  * start and logs it once. {@code mqtt-dq.viewer} has read-only access.
  */
 @Configuration(proxyBeanMethods = false)
+@EnableConfigurationProperties(ServiceProperties.class)
 public class SecurityConfiguration {
 
     /** The role of a viewer that may see message payloads. */
@@ -66,6 +69,7 @@ public class SecurityConfiguration {
             HttpSecurity http,
             UserDetailsService operators,
             Environment environment,
+            ServiceProperties properties,
             AuditLog audit,
             PeerAccess peers,
             Catalog catalog,
@@ -80,7 +84,9 @@ public class SecurityConfiguration {
                 PasswordEncoderFactories.createDelegatingPasswordEncoder(),
                 nanoTime,
                 PasswordAuthenticator.DELAY);
-        UserDetailsService users = withViewer(operators, environment);
+        // The binder keeps a placeholder that it cannot resolve, and that text must not become the password.
+        environment.resolveRequiredPlaceholders("${mqtt-dq.viewer.password:}");
+        UserDetailsService users = withViewer(operators, properties.viewer());
         Counter refused = Counter.builder("mqtt_dq_api_refused_logins")
                 .description("HTTP authentication failures")
                 .register(meters);
@@ -143,20 +149,18 @@ public class SecurityConfiguration {
     }
 
     /** Adds the viewer account. If it has the operator's name, the operator takes precedence. */
-    private static UserDetailsService withViewer(UserDetailsService operators, Environment environment) {
-        String viewer = environment.getProperty("mqtt-dq.viewer.username", "");
-        String password = environment.getProperty("mqtt-dq.viewer.password", "");
-        boolean payloads = environment.getProperty("mqtt-dq.viewer.payloads", Boolean.class, false);
+    private static UserDetailsService withViewer(UserDetailsService operators, ServiceProperties.Viewer viewer) {
+        String password = viewer.password();
         return name -> {
             try {
                 return operators.loadUserByUsername(name);
             } catch (UsernameNotFoundException e) {
-                if (password.isEmpty() || !viewer.equals(name)) {
+                if (password.isEmpty() || !viewer.username().equals(name)) {
                     throw e;
                 }
-                return User.withUsername(viewer)
+                return User.withUsername(name)
                         .password(password.startsWith("{") ? password : "{noop}" + password)
-                        .roles(payloads ? new String[] {VIEWER, PAYLOADS} : new String[] {VIEWER})
+                        .roles(viewer.payloads() ? new String[] {VIEWER, PAYLOADS} : new String[] {VIEWER})
                         .build();
             }
         };

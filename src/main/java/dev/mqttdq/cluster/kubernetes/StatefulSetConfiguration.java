@@ -4,16 +4,15 @@ import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.PeerClient;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.reload.KubernetesEvents;
+import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.ScaleDown;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.placement.Instances;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnCloudPlatform;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -51,10 +50,14 @@ class StatefulSetConfiguration {
             ScaleDown scaleDown,
             MessageQueues queues,
             Instances instances,
-            @Value("${mqtt-dq.kubernetes.drain-timeout:60s}") Duration timeout,
+            ServiceProperties properties,
             LongSupplier nanoTime) {
         return new ShutdownDrain(
-                membership, scaleDown, new BacklogTransfer(queues, instances, nanoTime), timeout, nanoTime);
+                membership,
+                scaleDown,
+                new BacklogTransfer(queues, instances, nanoTime),
+                properties.kubernetes().drainTimeout(),
+                nanoTime);
     }
 
     @Bean

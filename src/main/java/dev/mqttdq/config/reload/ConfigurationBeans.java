@@ -2,8 +2,10 @@ package dev.mqttdq.config.reload;
 
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.SecretFiles;
+import dev.mqttdq.config.source.ServiceProperties;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Clock;
+import java.util.Objects;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -11,6 +13,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnCloudPlatfo
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -23,6 +26,7 @@ import org.springframework.core.env.ConfigurableEnvironment;
 
 /** Creates this package's beans from the running service's environment. */
 @Configuration(proxyBeanMethods = false)
+@EnableConfigurationProperties(ServiceProperties.class)
 public class ConfigurationBeans {
 
     @Bean
@@ -92,13 +96,14 @@ public class ConfigurationBeans {
     @ConditionalOnCloudPlatform(CloudPlatform.KUBERNETES)
     @ConditionalOnProperty({ConfigMapVersions.NAME, "mqtt-dq.config-file"})
     ConfigMapWatch mountedConfigMapWatch(
+            ServiceProperties properties,
             KubernetesClient client,
             ConfigurationLoader loader,
             ConfigurationService configurations,
             KubernetesEvents events,
             ObjectProvider<ContextRefresher> refresher,
             ConfigurableEnvironment environment) {
-        String name = environment.getRequiredProperty(ConfigMapVersions.NAME);
+        String name = Objects.requireNonNull(properties.kubernetes().configMap());
         return new ConfigMapWatch(
                 client,
                 name,
@@ -114,6 +119,7 @@ public class ConfigurationBeans {
     @ConditionalOnCloudPlatform(CloudPlatform.KUBERNETES)
     @Nullable
     ConfigMapWatch springConfigMapWatch(
+            ServiceProperties properties,
             ObjectProvider<KubernetesClient> client,
             ConfigurationLoader loader,
             ConfigurationService configurations,
@@ -122,7 +128,8 @@ public class ConfigurationBeans {
             ConfigurableEnvironment environment) {
         String name = springConfigMap(environment);
         if (name == null
-                || (loader.versions().isPresent() && name.equals(environment.getProperty(ConfigMapVersions.NAME)))) {
+                || (loader.versions().isPresent()
+                        && name.equals(properties.kubernetes().configMap()))) {
             return null;
         }
         return new ConfigMapWatch(

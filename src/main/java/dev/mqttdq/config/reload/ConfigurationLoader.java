@@ -14,6 +14,7 @@ import dev.mqttdq.config.source.ConfigMapSnapshot;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.ConfigMaps;
 import dev.mqttdq.config.source.LastGoodFile;
+import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.config.source.SpringSettings;
 import dev.mqttdq.config.validation.ConfigurationRules;
 import dev.mqttdq.config.validation.LikelyMistakes;
@@ -42,6 +43,7 @@ import org.springframework.core.env.StandardEnvironment;
 public final class ConfigurationLoader {
 
     private final ConfigurableEnvironment environment;
+    private final ServiceProperties properties;
     private final ConfigMaps configMaps;
     private final Function<String, @Nullable String> variables;
     private final Optional<ConfigFile> configFile;
@@ -72,8 +74,9 @@ public final class ConfigurationLoader {
         this.environment = environment;
         this.configMaps = new ConfigMaps(environment);
         this.variables = variables;
-        this.configFile = property(environment, "config-file").map(file -> new ConfigFile(absolute(file)));
-        this.dataDir = absolute(property(environment, "data-dir").orElse("./data"));
+        this.properties = ServiceProperties.of(environment);
+        this.configFile = nonBlank(properties.configFile()).map(file -> new ConfigFile(absolute(file)));
+        this.dataDir = absolute(properties.dataDir());
         this.site = new SiteIdentity(
                 dataDir,
                 configuredName(),
@@ -81,7 +84,7 @@ public final class ConfigurationLoader {
                 isService ? useOfService() : SiteIdentity.Use.COMMAND);
         this.nodeName = site.name();
         this.versions = configFile
-                .filter(file -> environment.containsProperty(ConfigMapVersions.NAME))
+                .filter(file -> properties.kubernetes().configMap() != null)
                 .map(file -> new ConfigMapVersions(file, dataDir));
         this.lastGood =
                 configFile.filter(file -> isService && versions.isEmpty()).map(file -> new LastGoodFile(file, dataDir));
@@ -89,20 +92,18 @@ public final class ConfigurationLoader {
 
     /** The pods of one site share the configured name, so all but pod 0 append the last part of their own. */
     private @Nullable String configuredName() {
-        String suffix = property(environment, "kubernetes.pod-name")
+        String suffix = nonBlank(properties.kubernetes().podName())
                 .map(pod -> "-" + pod.substring(pod.lastIndexOf('-') + 1))
                 .filter(part -> !part.equals("-0"))
                 .orElse("");
-        return property(environment, "node-name").map(name -> name + suffix).orElse(null);
+        return nonBlank(properties.nodeName()).map(name -> name + suffix).orElse(null);
     }
 
     private SiteIdentity.Use useOfService() {
-        return property(environment, "engine.type")
-                        .map(this::resolve)
-                        .filter("kafka"::equalsIgnoreCase)
-                        .isPresent()
-                ? SiteIdentity.Use.SHARED_STORAGE
-                : SiteIdentity.Use.SERVICE;
+        String engine = Binder.get(environment)
+                .bind(SpringSettings.PREFIX + ".engine.type", String.class)
+                .orElse("");
+        return "kafka".equalsIgnoreCase(resolve(engine)) ? SiteIdentity.Use.SHARED_STORAGE : SiteIdentity.Use.SERVICE;
     }
 
     SiteIdentity site() {
@@ -116,9 +117,7 @@ public final class ConfigurationLoader {
 
     /** Whether an invalid configuration prevents every start. */
     boolean requiresValidConfig() {
-        return Binder.get(environment)
-                .bind(SpringSettings.PREFIX + ".require-valid-config", Boolean.class)
-                .orElse(false);
+        return properties.requireValidConfig();
     }
 
     /**
@@ -199,6 +198,7 @@ public final class ConfigurationLoader {
         Findings findings = new Findings();
         Map<String, Object> ofFile = SettingsTree.of(Settings.OF_FILE, tree, findings);
         configMaps.check();
+        ServiceProperties.validate(sources, findings);
         Map<String, Object> all = new SpringSettings(sources).over(ofFile, findings);
         SettingsReader reader = new SettingsReader(
                 findings,
@@ -252,12 +252,8 @@ public final class ConfigurationLoader {
         return name.isPresent() ? variables.apply(name.get()) : value;
     }
 
-    /** A setting of the service itself, with placeholders resolved as everywhere in Spring. */
-    private static Optional<String> property(ConfigurableEnvironment environment, String key) {
-        String value = Binder.get(environment)
-                .bind(SpringSettings.PREFIX + "." + key, String.class)
-                .orElse("");
-        return value.isBlank() ? Optional.empty() : Optional.of(value);
+    private static Optional<String> nonBlank(@Nullable String value) {
+        return Optional.ofNullable(value).filter(text -> !text.isBlank());
     }
 
     private static Path absolute(String path) {

@@ -14,8 +14,8 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 /**
  * A read-only view of the active configuration for {@code /actuator/configprops}, with secrets masked and variables unresolved.
  * Nothing is bound to this bean, and no component takes its settings from it: {@link ConfigurationLoader} reads them into the
- * immutable {@link Configuration}. Spring's binder is not used, because it would resolve <code>${topic}</code>, and leave a
- * half-updated bean after an invalid change. Thread-safe.
+ * immutable {@link Configuration}. Spring's binder would confuse the bridges {@code a-b} and {@code a_b}, and report one
+ * error at a time. Thread-safe.
  */
 @ConfigurationProperties(SpringSettings.PREFIX)
 public final class MqttDqProperties {

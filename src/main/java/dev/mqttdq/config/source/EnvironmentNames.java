@@ -36,22 +36,10 @@ public final class EnvironmentNames {
     private static final Pattern OURS = Pattern.compile("MQTT_?DQ_(.+)");
 
     /** Those of the service itself, the launcher and the commands. */
-    private static final List<String> READ_ELSEWHERE = List.of(
-            "config_file",
-            "data_dir",
-            "node_name",
-            "require_valid_config",
-            "viewer_username",
-            "viewer_password",
-            "viewer_payloads",
-            "kubernetes_config_map",
-            "kubernetes_stateful_set",
-            "kubernetes_drain_timeout",
-            "kubernetes_pod_name",
-            "secrets_dir",
-            "cache_dir",
-            "low_memory",
-            "url");
+    private static final List<String> READ_ELSEWHERE = Stream.concat(
+                    ServiceProperties.byKey().keySet().stream().map(key -> key.replaceAll("[.-]", "_")),
+                    Stream.of("secrets_dir", "cache_dir", "low_memory", "url"))
+            .toList();
 
     /** Kubernetes sets these in every pod for a Service whose name starts with {@code mqtt-dq}. */
     private static final Pattern SERVICE_LINK =

@@ -5,10 +5,12 @@ import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.NearestName;
+import dev.mqttdq.message.Printable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +26,11 @@ public final class SpringSettings {
 
     public static final String PREFIX = "mqtt-dq";
 
-    /** Keys that are read elsewhere. */
+    private static final Set<String> SERVICE_KEYS = ServiceProperties.byKey().keySet();
+
+    /** The sections that {@link ServiceProperties} reads. */
     private static final List<String> OTHERS =
-            List.of("config-file", "data-dir", "node-name", "require-valid-config", "viewer", "kubernetes");
+            SERVICE_KEYS.stream().map(key -> key.split("\\.", 2)[0]).distinct().toList();
 
     private static final List<String> SECTIONS = Stream.concat(
                     Stream.concat(OTHERS.stream(), Stream.of(BrokerSettings.LISTENER)),
@@ -84,10 +88,19 @@ public final class SpringSettings {
                             Findings.unknown(path.get(1), SECTIONS));
                 } else if (OTHERS.stream().map(NearestName::uniform).noneMatch(section::equals)) {
                     SettingsTree.insert(tree, path.subList(1, path.size()), plain(source.getProperty(property)));
+                } else if (path.size() > 2) {
+                    warnIfUnknown(String.join(".", path.subList(1, path.size())), findings);
                 }
             }
         }
         return tree;
+    }
+
+    /** Only a warning, because releases start with such a key. */
+    private static void warnIfUnknown(String key, Findings findings) {
+        if (SERVICE_KEYS.stream().map(NearestName::uniform).noneMatch(NearestName.uniform(key)::equals)) {
+            findings.warn(PREFIX + "." + Printable.of(key) + " is ignored: " + Findings.unknown(key, SERVICE_KEYS));
+        }
     }
 
     /** Unwraps the strings that Spring Boot wraps to track their origin. */
