@@ -7,7 +7,6 @@ import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessages.Found;
-import dev.mqttdq.store.StoredMessages.Place;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +14,6 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
-import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
@@ -27,18 +25,17 @@ import org.springframework.core.NestedExceptionUtils;
 final class DeadLetterTransfer {
 
     private static final Logger log = LoggerFactory.getLogger(DeadLetterTransfer.class);
-    private static final int BATCH_SIZE = 500;
 
     private final Instances instances;
     private final Executor managerThread;
     private final RepeatedWarning failures;
     private final Set<ManagedQueue> inFlight = new HashSet<>();
-    private final Map<DeadLetters, Cursor> cursors = new WeakHashMap<>();
+    private final Map<DeadLetters, Progress> progress = new WeakHashMap<>();
 
     private record Target(String queue, Destination destination) {}
 
-    /** Everything before {@code next} was already offered to this target. */
-    private record Cursor(Target target, Place next) {}
+    /** A new target is offered all letters again. */
+    private record Progress(Target target, TransferCursor cursor) {}
 
     DeadLetterTransfer(Instances instances, Executor managerThread, LongSupplier nanoTime) {
         this.instances = instances;
@@ -71,7 +68,14 @@ final class DeadLetterTransfer {
                 || !instances.acceptsTransfers(target.queue())) {
             return;
         }
-        List<Found> batch = nextBatch(queue, letters, target);
+        TransferCursor cursor = cursor(letters, target);
+        List<Found> batch;
+        try {
+            batch = cursor.nextBatch(letters.messages());
+        } catch (StorageException e) {
+            warn(queue, target, e);
+            return;
+        }
         if (batch.isEmpty()) {
             return;
         }
@@ -83,7 +87,7 @@ final class DeadLetterTransfer {
                         batch.stream()
                                 .map(found -> DeadLetters.letter(found.stored()))
                                 .toList())
-                .thenAcceptAsync(accepted -> deleteAccepted(letters, target, batch, accepted), managerThread)
+                .thenAcceptAsync(accepted -> cursor.settle(letters.messages(), batch, accepted::get), managerThread)
                 .whenCompleteAsync(
                         (done, failure) -> {
                             inFlight.remove(queue);
@@ -96,29 +100,13 @@ final class DeadLetterTransfer {
                         managerThread);
     }
 
-    private List<Found> nextBatch(ManagedQueue queue, DeadLetters letters, Target target) {
-        Cursor cursor = cursors.get(letters);
-        try {
-            return letters.messages()
-                    .find(
-                            any -> true,
-                            BATCH_SIZE,
-                            cursor != null && cursor.target().equals(target) ? cursor.next() : null)
-                    .found();
-        } catch (StorageException e) {
-            warn(queue, target, e);
-            return List.of();
+    private TransferCursor cursor(DeadLetters letters, Target target) {
+        Progress current = progress.get(letters);
+        if (current == null || !current.target().equals(target)) {
+            current = new Progress(target, new TransferCursor(Long.MAX_VALUE));
+            progress.put(letters, current);
         }
-    }
-
-    private void deleteAccepted(DeadLetters letters, Target target, List<Found> batch, List<Boolean> accepted) {
-        letters.messages()
-                .delete(IntStream.range(0, batch.size())
-                        .filter(accepted::get)
-                        .mapToObj(index -> batch.get(index).place())
-                        .toList());
-        Place last = batch.get(batch.size() - 1).place();
-        cursors.put(letters, new Cursor(target, new Place(last.partition(), last.offset() + 1)));
+        return current.cursor();
     }
 
     private void warn(ManagedQueue queue, Target target, Throwable failure) {

@@ -3,14 +3,13 @@ package dev.mqttdq.cluster.kubernetes;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.queues.TransferCursor;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
-import dev.mqttdq.store.StoredMessages.Place;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +24,6 @@ import org.slf4j.LoggerFactory;
 final class BacklogTransfer {
 
     private static final Logger log = LoggerFactory.getLogger(BacklogTransfer.class);
-    private static final int MAX_BATCH_MESSAGES = 500;
 
     /** Fits into a request after Base64 encoding. A larger message stays on this instance. */
     private static final long MAX_BATCH_BYTES = 2 << 20;
@@ -38,7 +36,7 @@ final class BacklogTransfer {
     private final LongSupplier nanoTime;
     private final RepeatedWarning failure;
     private final Map<String, Long> pausedAt = new HashMap<>();
-    private final Map<String, Place> cursors = new HashMap<>();
+    private final Map<String, TransferCursor> cursors = new HashMap<>();
 
     BacklogTransfer(MessageQueues queues, Instances instances, LongSupplier nanoTime) {
         this.queues = queues;
@@ -76,17 +74,8 @@ final class BacklogTransfer {
 
     private boolean send(String name) {
         StoredMessages backlog = queues.kept(name).waiting();
-        List<Found> batch = new ArrayList<>();
-        long bytes = 0;
-        for (Found found : backlog.find(
-                        message -> message.weight() <= MAX_BATCH_BYTES, MAX_BATCH_MESSAGES, cursors.get(name))
-                .found()) {
-            bytes += found.stored().message().weight();
-            if (bytes > MAX_BATCH_BYTES) {
-                break;
-            }
-            batch.add(found);
-        }
+        TransferCursor cursor = cursors.computeIfAbsent(name, queue -> new TransferCursor(MAX_BATCH_BYTES));
+        List<Found> batch = cursor.nextBatch(backlog);
         if (batch.isEmpty()) {
             // Consumers can still receive the messages that could not be moved.
             queues.pause(name, false);
@@ -100,9 +89,7 @@ final class BacklogTransfer {
             warn(name, "the owner did not store them");
             return false;
         }
-        Place last = batch.get(batch.size() - 1).place();
-        cursors.put(name, new Place(last.partition(), last.offset() + 1));
-        backlog.delete(batch.stream().map(Found::place).toList());
+        cursor.settle(backlog, batch, index -> true);
         return true;
     }
 

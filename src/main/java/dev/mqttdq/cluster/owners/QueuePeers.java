@@ -8,7 +8,6 @@ import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.placement.Instances;
@@ -18,14 +17,11 @@ import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -45,20 +41,17 @@ public final class QueuePeers extends RemoteQueues {
     private static final Logger log = LoggerFactory.getLogger(QueuePeers.class);
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
-    private static final int MOST_UNHEARD = 5;
+    private static final int MAX_POLLS_WITHOUT_LISTENER = 5;
 
-    private final EventLoop loop;
     private final RepeatedWarning notMade;
-    private final List<Runnable> whenChanged = new CopyOnWriteArrayList<>();
-    /** Who had queues and no listener at so many looks in a row. */
+
+    /** Consecutive polls at which a peer had queues but no listener. */
     private final Map<ServerAddress, Integer> unheard = new HashMap<>();
 
     private volatile View view;
 
-    private Future<?> next = CompletableFuture.completedFuture(null);
-
     /**
-     * As of the last look.
+     * The result of the last poll.
      *
      * @param peers all that may have queues
      * @param self this one among them; null where it is none of them, or has not found itself
@@ -69,8 +62,8 @@ public final class QueuePeers extends RemoteQueues {
 
     /** @param settings those in force */
     public QueuePeers(LocalNode self, Supplier<ClusterSettings> settings, PeerClient client, LongSupplier nanoTime) {
-        super(self, settings, client);
-        loop = new EventLoop("cluster-queues", nanoTime);
+        super(self, settings, client, nanoTime);
+
         notMade = new RepeatedWarning(nanoTime);
         List<ServerAddress> peers = listed();
         view = new View(peers, named(peers), Map.of());
@@ -89,16 +82,16 @@ public final class QueuePeers extends RemoteQueues {
         return found.size() == 1 ? found.get(0) : null;
     }
 
-    /** Looks at once: the port is open on which this instance hears itself, or the configuration may have changed. */
+    /** A single instance does not even start the thread. */
     @Override
     public void refresh() {
         if (!(listed().isEmpty() && view.peers().isEmpty())) {
-            loop.execute(this::look);
+            super.refresh();
         }
     }
 
-    private void look() {
-        next.cancel(false);
+    @Override
+    void poll() {
         List<ServerAddress> peers = listed();
         Set<ServerAddress> asked = new LinkedHashSet<>(peers);
         if (!peers.isEmpty()) {
@@ -107,7 +100,7 @@ public final class QueuePeers extends RemoteQueues {
         Map<ServerAddress, CompletableFuture<@Nullable QueueNode>> answers = new HashMap<>();
         for (ServerAddress peer : asked) {
             if (!peer.equals(view.self())) {
-                answers.put(peer, client.queues(peer, INTERVAL).exceptionally(failure -> null));
+                answers.put(peer, stateOf(peer, INTERVAL));
             }
         }
         var unused = CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
@@ -137,10 +130,10 @@ public final class QueuePeers extends RemoteQueues {
         View seen = new View(peers, own, Map.copyOf(others));
         view = seen;
         if (!seen.equals(before)) {
-            whenChanged.forEach(Runnable::run);
+            notifyListeners();
         }
         if (!peers.isEmpty()) {
-            next = loop.schedule(INTERVAL, this::look);
+            pollWithin(INTERVAL);
         }
     }
 
@@ -148,7 +141,7 @@ public final class QueuePeers extends RemoteQueues {
     private void warnIfUnheard(ServerAddress peer, QueueNode node) {
         if (!node.queues() || node.entrance() != null) {
             unheard.remove(peer);
-        } else if (unheard.merge(peer, 1, Integer::sum) == MOST_UNHEARD) {
+        } else if (unheard.merge(peer, 1, Integer::sum) == MAX_POLLS_WITHOUT_LISTENER) {
             log.warn(
                     "Peer {} owns message queues but its listener is closed, so they cannot be consumed; check its log",
                     peer);
@@ -197,11 +190,6 @@ public final class QueuePeers extends RemoteQueues {
     }
 
     @Override
-    public void whenChanged(Runnable task) {
-        whenChanged.add(task);
-    }
-
-    @Override
     public CompletableFuture<Answer> ask(String queue, Request request) {
         List<ServerAddress> peers = view.peers();
         return peers.isEmpty()
@@ -210,13 +198,9 @@ public final class QueuePeers extends RemoteQueues {
     }
 
     @Override
-    public Map<String, CompletableFuture<Answer>> askOthers(Request request) {
+    Stream<ServerAddress> otherPeers() {
         View now = view;
-        Map<String, CompletableFuture<Answer>> answers = new LinkedHashMap<>();
-        now.peers().stream()
-                .filter(peer -> !peer.equals(now.self()))
-                .forEach(peer -> answers.put(peer.toString(), ask(peer, request)));
-        return answers;
+        return now.peers().stream().filter(peer -> !peer.equals(now.self()));
     }
 
     @Override
@@ -256,10 +240,5 @@ public final class QueuePeers extends RemoteQueues {
     private void notMade(String queue, String why) {
         notMade.warn(suppressed -> log.warn(
                 "Queue {}: cannot create it at its owner: {}{}", queue, why, RepeatedWarning.suppressed(suppressed)));
-    }
-
-    @Override
-    public void close() {
-        loop.close();
     }
 }

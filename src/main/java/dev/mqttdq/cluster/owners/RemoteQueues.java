@@ -7,6 +7,8 @@ import dev.mqttdq.cluster.view.QueueNode;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.egress.deadletter.DeadLetter;
+import dev.mqttdq.loop.CoalescedTask;
+import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.placement.Instances;
@@ -17,16 +19,26 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
 import org.springframework.context.event.EventListener;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Requests to the owners of queues, however owners are chosen. Thread-safe. */
+/** Polls the peers and sends requests to the owners of queues. A subclass says who they are. Thread-safe. */
 public abstract class RemoteQueues implements Instances, AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(RemoteQueues.class);
+
     static final JsonMapper JSON = JsonMapper.shared();
 
     /** Longer than for a read: creating a queue waits for the local broker's SUBACK. */
@@ -34,17 +46,58 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
 
     final LocalNode self;
     final Supplier<ClusterSettings> settings;
-    final PeerClient client;
+    final EventLoop loop;
+
+    private final PeerClient client;
+    private final CoalescedTask polling;
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile InstantSource messageClock = InstantSource.system();
 
-    RemoteQueues(LocalNode self, Supplier<ClusterSettings> settings, PeerClient client) {
+    RemoteQueues(LocalNode self, Supplier<ClusterSettings> settings, PeerClient client, LongSupplier nanoTime) {
         this.self = self;
         this.settings = settings;
         this.client = client;
+        loop = new EventLoop("cluster-queues", nanoTime);
+        polling = new CoalescedTask(loop, this::poll);
     }
 
     /** Polls the peers now. */
-    public abstract void refresh();
+    public void refresh() {
+        loop.execute(polling::runSoon);
+    }
+
+    /** Runs on the loop. */
+    abstract void poll();
+
+    void pollWithin(Duration delay) {
+        polling.runWithin(delay);
+    }
+
+    /** Completes with null if the peer does not respond. */
+    CompletableFuture<@Nullable QueueNode> stateOf(ServerAddress peer, Duration timeout) {
+        return client.queues(peer, timeout).exceptionally(failure -> {
+            log.debug("Peer {} does not respond; the status lists it as failed", peer, failure);
+            return null;
+        });
+    }
+
+    abstract Stream<ServerAddress> otherPeers();
+
+    @Override
+    public Map<String, CompletableFuture<Answer>> askOthers(Request request) {
+        Map<String, CompletableFuture<Answer>> answers = new LinkedHashMap<>();
+        otherPeers().forEach(peer -> answers.put(peer.toString(), ask(peer, request)));
+        return answers;
+    }
+
+    @Override
+    public void whenChanged(Runnable task) {
+        listeners.add(task);
+    }
+
+    void notifyListeners() {
+        listeners.forEach(Runnable::run);
+    }
 
     @EventListener(WebServerInitializedEvent.class)
     void serverStarted() {
@@ -52,7 +105,9 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
     }
 
     @Override
-    public abstract void close();
+    public void close() {
+        loop.close();
+    }
 
     CompletableFuture<Answer> describe(String queue) {
         return ask(

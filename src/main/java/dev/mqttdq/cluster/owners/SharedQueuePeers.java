@@ -7,8 +7,7 @@ import dev.mqttdq.cluster.view.QueueNode;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
-import dev.mqttdq.loop.CoalescedTask;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Instances.Request;
@@ -19,24 +18,20 @@ import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.engine.Ownership;
 import dev.mqttdq.store.engine.Ownership.Member;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Finds queue owners through a shared engine. Listener credentials are polled from the peers, so that Kafka stores no secret. */
 public final class SharedQueuePeers extends RemoteQueues {
-    private static final Logger log = LoggerFactory.getLogger(SharedQueuePeers.class);
+
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration SUBSCRIBE_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration SUBSCRIBE_POLL = Duration.ofMillis(200);
@@ -44,10 +39,9 @@ public final class SharedQueuePeers extends RemoteQueues {
     private final Engine engine;
     private final Ownership ownership;
     private final QueueRegistry registry;
-    private final EventLoop loop;
-    private final CoalescedTask polling;
+
     private final Map<Member, PeerListenerEndpoint> entrances = new ConcurrentHashMap<>();
-    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+
     private volatile boolean relaysToBridges;
 
     public SharedQueuePeers(
@@ -57,43 +51,34 @@ public final class SharedQueuePeers extends RemoteQueues {
             Engine engine,
             QueueRegistry registry,
             LongSupplier nanoTime) {
-        super(self, settings, client);
+        super(self, settings, client, nanoTime);
         this.engine = engine;
         this.registry = registry;
         ownership = engine.ownership();
-        loop = new EventLoop("cluster-queues", nanoTime);
-        polling = new CoalescedTask(loop, this::poll);
     }
 
     @Override
-    public void refresh() {
-        loop.execute(polling::runSoon);
-    }
-
-    private void poll() {
-        polling.runWithin(POLL_INTERVAL);
+    void poll() {
+        pollWithin(POLL_INTERVAL);
         List<Member> peers = haveQueues() || relaysToBridges ? ownership.peers() : List.of();
         if (entrances.keySet().retainAll(peers)) {
-            listeners.forEach(Runnable::run);
+            notifyListeners();
         }
         for (Member peer : peers) {
-            client.queues(peer.address(), settings.get().timeout())
-                    .whenComplete((node, failure) -> loop.execute(() -> {
-                        if (failure == null) {
-                            polled(peer, node);
-                        } else {
-                            log.debug("Peer {} does not respond; the status lists it as failed", peer, failure);
-                        }
-                    }));
+            stateOf(peer.address(), settings.get().timeout())
+                    .thenAccept(node -> loop.execute(() -> polled(peer, node)));
         }
     }
 
-    private void polled(Member peer, QueueNode node) {
+    private void polled(Member peer, @Nullable QueueNode node) {
+        if (node == null) {
+            return;
+        }
         PeerListenerEndpoint entrance = node.entrance();
         if (entrance != null
                 && !node.instance().equals(self.instance())
                 && !entrance.equals(entrances.put(peer, entrance))) {
-            listeners.forEach(Runnable::run);
+            notifyListeners();
         }
     }
 
@@ -157,11 +142,6 @@ public final class SharedQueuePeers extends RemoteQueues {
         return !registry.all().isEmpty();
     }
 
-    @Override
-    public void whenChanged(Runnable task) {
-        listeners.add(task);
-    }
-
     /** The queue is in the shared registry already, so this only waits for its owner to subscribe. */
     @Override
     public CompletableFuture<Boolean> make(MessageQueueSettings queue) {
@@ -192,20 +172,13 @@ public final class SharedQueuePeers extends RemoteQueues {
     }
 
     @Override
-    public Map<String, CompletableFuture<Answer>> askOthers(Request request) {
-        Map<String, CompletableFuture<Answer>> answers = new LinkedHashMap<>();
-        ownership.peers().forEach(peer -> answers.put(peer.address().toString(), ask(peer.address(), request)));
-        return answers;
+    Stream<ServerAddress> otherPeers() {
+        return ownership.peers().stream().map(Member::address);
     }
 
     /** A former owner keeps nothing. */
     @Override
     public List<CompletableFuture<Answer>> askFormer(String queue, Request request) {
         return List.of();
-    }
-
-    @Override
-    public void close() {
-        loop.close();
     }
 }
