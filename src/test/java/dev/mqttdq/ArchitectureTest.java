@@ -62,7 +62,7 @@ class ArchitectureTest {
     private static final List<List<String>> LEVELS = List.of(
             List.of("message", "loop", "file", "version"),
             List.of("key", "batch"),
-            List.of("config"),
+            List.of("config", "response"),
             List.of("store", "mqtt", "login"),
             List.of("ingress", "egress"),
             List.of("lifecycle", "replay"),
@@ -140,7 +140,8 @@ class ArchitectureTest {
         assertThat(needed)
                 .extracting(JavaClass::getName)
                 .contains(ROOT + ".cli.StatusCommand")
-                .allMatch(Pattern.compile("(dev.mqttdq|java|org.jspecify|picocli|tools.jackson.(core|databind))[.].*")
+                .allMatch(Pattern.compile(
+                                "(dev.mqttdq|java|org.jspecify|picocli|tools.jackson.(core|databind)|com.fasterxml.jackson.annotation)[.].*")
                         .asMatchPredicate());
     }
 

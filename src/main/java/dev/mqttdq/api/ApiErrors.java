@@ -3,10 +3,10 @@ package dev.mqttdq.api;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.queues.registry.QueueRefusedException;
+import dev.mqttdq.response.ApiError;
 import dev.mqttdq.store.StorageException;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.apache.tomcat.util.http.InvalidParameterException;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.method.annotation.MethodArgumentTypeMismatchException;
 import org.springframework.web.server.ResponseStatusException;
-import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The error responses of the REST API. */
 @RestControllerAdvice
@@ -27,12 +27,12 @@ public class ApiErrors {
 
     private static final Logger log = LoggerFactory.getLogger(ApiErrors.class);
 
-    public static ResponseEntity<ObjectNode> answer(HttpStatus status, @Nullable String message) {
+    public static ResponseEntity<ApiError> answer(HttpStatus status, @Nullable String message) {
         return answer(status, status.name(), message);
     }
 
-    public static ResponseEntity<ObjectNode> answer(HttpStatus status, String code, @Nullable String message) {
-        return PluginApi.json(status, body(code, message));
+    public static ResponseEntity<ApiError> answer(HttpStatus status, String code, @Nullable String message) {
+        return PluginApi.json(status, new ApiError(code, message));
     }
 
     /** Writes an error response for a request that has not reached a controller. */
@@ -41,35 +41,31 @@ public class ApiErrors {
         response.addHeader(HttpHeaders.CONTENT_TYPE, PluginApi.JSON);
         try {
             response.getOutputStream()
-                    .write(body(status.name(), message).toString().getBytes(StandardCharsets.UTF_8));
+                    .write(JsonMapper.shared().writeValueAsBytes(new ApiError(status.name(), message)));
         } catch (IOException e) {
             log.debug("Client disconnected before the error response was sent", e);
         }
     }
 
-    private static ObjectNode body(String code, @Nullable String message) {
-        return PluginApi.object().put("code", code).put("message", String.valueOf(message));
-    }
-
     /** Lists each problem, without secrets. */
-    public static ResponseEntity<ObjectNode> answer(InvalidConfigurationException invalid, String message) {
+    public static ResponseEntity<ApiError> answer(InvalidConfigurationException invalid, String message) {
         HttpStatus status = HttpStatus.BAD_REQUEST;
-        return PluginApi.json(status, body(status.name(), message).putPOJO("problems", invalid.problems()));
+        return PluginApi.json(status, new ApiError(status.name(), message, null, invalid.problems()));
     }
 
     @ExceptionHandler
-    ResponseEntity<ObjectNode> unknown(UnknownBridgeException unknown) {
+    ResponseEntity<ApiError> unknown(UnknownBridgeException unknown) {
         return PluginApi.json(
-                HttpStatus.NOT_FOUND, body("NOT_FOUND", "Bridge not found").put("bridge", unknown.bridge()));
+                HttpStatus.NOT_FOUND, new ApiError("NOT_FOUND", "Bridge not found", unknown.bridge(), null));
     }
 
     @ExceptionHandler
-    ResponseEntity<ObjectNode> invalid(InvalidConfigurationException invalid) {
+    ResponseEntity<ApiError> invalid(InvalidConfigurationException invalid) {
         return answer(invalid, "Invalid configuration; nothing was changed");
     }
 
     @ExceptionHandler
-    ResponseEntity<ObjectNode> refused(QueueRefusedException refused) {
+    ResponseEntity<ApiError> refused(QueueRefusedException refused) {
         return switch (refused.kind()) {
             case NOT_FOUND -> answer(HttpStatus.NOT_FOUND, "Message queue not found");
             case ALREADY_EXISTS, MAX_QUEUE_COUNT_REACHED, BAD_REQUEST ->
@@ -81,12 +77,12 @@ public class ApiErrors {
 
     /** Handles an invalid request body. */
     @ExceptionHandler
-    ResponseEntity<ObjectNode> refused(ResponseStatusException refused) {
+    ResponseEntity<ApiError> refused(ResponseStatusException refused) {
         return answer(HttpStatus.valueOf(refused.getStatusCode().value()), refused.getReason());
     }
 
     @ExceptionHandler
-    ResponseEntity<ObjectNode> mistaken(MethodArgumentTypeMismatchException mistaken) {
+    ResponseEntity<ApiError> mistaken(MethodArgumentTypeMismatchException mistaken) {
         Class<?> wanted = mistaken.getRequiredType();
         String type = wanted == null ? "" : " of type " + wanted.getSimpleName().toLowerCase(Locale.ROOT);
         return answer(HttpStatus.BAD_REQUEST, mistaken.getName() + " must be a value" + type);
@@ -94,13 +90,13 @@ public class ApiErrors {
 
     /** Handles malformed parameters, which the server detects when they are first read. */
     @ExceptionHandler
-    ResponseEntity<ObjectNode> malformed(InvalidParameterException malformed) {
+    ResponseEntity<ApiError> malformed(InvalidParameterException malformed) {
         return answer(HttpStatus.BAD_REQUEST, "Malformed query parameter, or too many parameters");
     }
 
     /** Handles a change that could not be stored, or a queue that must not be purged. */
     @ExceptionHandler
-    ResponseEntity<ObjectNode> notStored(StorageException failure) {
+    ResponseEntity<ApiError> notStored(StorageException failure) {
         log.warn("API request failed: {}", failure.getMessage());
         return answer(HttpStatus.SERVICE_UNAVAILABLE, "Storage operation failed: " + failure.getMessage());
     }

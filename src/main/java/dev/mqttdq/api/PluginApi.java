@@ -4,6 +4,7 @@ import dev.mqttdq.cluster.view.ClusterView;
 import dev.mqttdq.cluster.view.NodeView;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
+import dev.mqttdq.response.ClusterStatus;
 import java.util.List;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
@@ -43,14 +44,13 @@ public final class PluginApi {
     }
 
     /** Reports which nodes responded and which failed. */
-    public static ObjectNode cluster(ClusterView view) {
-        ObjectNode cluster = object().put("complete", view.complete())
-                .putPOJO(
-                        "responded_nodes",
-                        view.responded().stream().map(NodeView::node).toList())
-                .putPOJO("failed_nodes", view.failed())
-                .put("timeout_ms", view.timeout().toMillis());
-        return view.engineProblems().isEmpty() ? cluster : cluster.putPOJO("engine_problems", view.engineProblems());
+    public static ClusterStatus cluster(ClusterView view) {
+        return new ClusterStatus(
+                view.complete(),
+                view.responded().stream().map(NodeView::node).toList(),
+                view.failed(),
+                view.timeout().toMillis(),
+                view.engineProblems());
     }
 
     /** The problems of a configuration, one line each. */

@@ -1,11 +1,14 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
-import java.util.ArrayList;
+import dev.mqttdq.response.ListenerView;
+import dev.mqttdq.response.Responses;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -35,52 +38,52 @@ final class ConnectionsCommand implements Runnable {
 
     @Override
     public void run() {
-        JsonNode listener = address.client(terminal)
+        JsonNode body = address.client(terminal)
                 .get(ServiceClient.BRIDGE_API + "/listener?limit=" + limit + "&search=" + ServiceClient.encode(search));
+        ListenerView listener = Responses.read(body, ListenerView.class);
         if (json) {
-            terminal.out().println(Json.pretty(listener));
-        } else if (listener.has("port")) {
+            terminal.out().println(Json.pretty(body));
+        } else if (listener.port() != null) {
             print(listener);
         } else {
             terminal.out()
                     .println("The listener is closed: "
-                            + listener.path("problem").asString("it is disabled, or no bridge or queue uses it"));
+                            + Objects.toString(listener.problem(), "it is disabled, or no bridge or queue uses it"));
         }
     }
 
-    private void print(JsonNode listener) {
+    private void print(ListenerView listener) {
         terminal.out()
                 .printf(
                         "Port: %d. Connections: %d. Refused messages: %d.%n",
-                        listener.path("port").asInt(),
-                        listener.path("connection_count").asInt(),
-                        listener.path("refused_publishes").asLong());
-        if (listener.has("last_refusal")) {
+                        listener.port(), listener.connectionCount(), listener.refusedPublishes());
+        if (listener.lastRefusal() != null) {
             terminal.out()
                     .println(Terminal.printable("Last refusal: "
-                            + listener.at("/last_refusal/clientid").asString() + ", " + lastRefusal(listener)));
+                            + listener.lastRefusal().clientid() + ", " + describe(listener.lastRefusal())));
         }
         terminal.out().println();
         terminal.table(
                 List.of("CLIENT", "USER", "ADDRESS", "IN/S", "OUT/S", "UNSTORED", "SUBSCRIPTIONS", "LAST-REFUSAL"),
-                listener.path("connections").valueStream().map(ConnectionsCommand::row));
+                listener.connections().stream().map(ConnectionsCommand::row));
     }
 
-    private static List<String> row(JsonNode connection) {
-        List<String> row = new ArrayList<>(StatusCommand.cells(
-                connection, "clientid", "username", "address", "publish_rate", "consume_rate", "unstored"));
-        row.add(connection
-                .path("subscriptions")
-                .valueStream()
-                .map(JsonNode::asString)
-                .collect(Collectors.joining(",")));
-        row.add(lastRefusal(connection));
-        return row;
+    private static List<String> row(ListenerView.Connection connection) {
+        return Formats.cells(
+                connection.clientid(),
+                connection.username(),
+                connection.address(),
+                connection.publishRate(),
+                connection.consumeRate(),
+                connection.unstored(),
+                String.join(",", connection.subscriptions()),
+                describe(connection.lastRefusal()));
     }
 
-    private static String lastRefusal(JsonNode owner) {
-        return StatusCommand.cells(owner, "last_refusal/topic", "last_refusal/reason").stream()
-                .filter(part -> !part.isEmpty())
-                .collect(Collectors.joining(": "));
+    private static String describe(ListenerView.@Nullable LastRefusal refusal) {
+        if (refusal == null) {
+            return "";
+        }
+        return refusal.topic() == null ? refusal.reason() : refusal.topic() + ": " + refusal.reason();
     }
 }

@@ -6,13 +6,15 @@ import dev.mqttdq.cli.support.Polling;
 import dev.mqttdq.cli.support.Seconds;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
+import dev.mqttdq.response.DrainResponse;
+import dev.mqttdq.response.Responses;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import tools.jackson.databind.JsonNode;
 
 /** Suitable for a preStop hook: the exit code alone gives the result. */
 @Command(name = "drain", description = "Drain the instance on this machine before removing it.")
@@ -74,38 +76,38 @@ final class DrainCommand implements Callable<Integer> {
     }
 
     private int drain(ServiceClient service, int seconds) {
-        JsonNode report = service.post(PATH, "{\"deadline_s\": %d, \"if_leaving\": %b}".formatted(seconds, ifLeaving));
-        if (ifLeaving && !report.path("leaving").asBoolean()) {
-            out.println("not leaving: " + report.path("leaving_reason").asString() + "; nothing is drained");
+        String request = "{\"deadline_s\": %d, \"if_leaving\": %b}".formatted(seconds, ifLeaving);
+        DrainResponse report = Responses.read(service.post(PATH, request), DrainResponse.class);
+        if (ifLeaving && !Boolean.TRUE.equals(report.leaving())) {
+            out.println("not leaving: " + report.leavingReason() + "; nothing is drained");
             return ExitCode.OK;
         }
         int polls = seconds * (1000 / POLL_MILLIS) + EXTRA_POLLS;
-        while (report.path("state").asString().equals("draining") && polls-- > 0) {
+        while (report.state().equals("draining") && polls-- > 0) {
             Polling.pause(Duration.ofMillis(POLL_MILLIS));
-            report = service.get(PATH);
+            report = Responses.read(service.get(PATH), DrainResponse.class);
         }
         print(report);
-        return report.path("state").asString().equals("drained") ? ExitCode.OK : ExitCode.REMAINS;
+        return report.state().equals("drained") ? ExitCode.OK : ExitCode.REMAINS;
     }
 
-    private void print(JsonNode report) {
-        out.println(report.path("state").asString());
-        report.path("bridges").forEach(bridge -> print(bridge.path("bridge").asString(), bridge));
-        report.path("queues")
-                .forEach(queue -> print("queue " + queue.path("queue").asString(), queue));
+    private void print(DrainResponse report) {
+        out.println(report.state());
+        report.bridges().forEach(bridge -> print(bridge.bridge(), bridge));
+        report.queues().forEach(queue -> print("queue " + queue.queue(), queue));
     }
 
-    private void print(String name, JsonNode left) {
-        if (left.path("drained").asBoolean()) {
+    private void print(@Nullable String name, DrainResponse.Backlog left) {
+        if (left.drained()) {
             out.println(name + ": drained");
         } else {
             out.printf(
                     "%s: %d messages remain in %s%s: %s%n",
                     name,
-                    left.path("remaining").asLong(),
-                    left.path("directory").asString(),
-                    left.path("session_ended").asBoolean() ? "" : ", and its session stays at the local broker",
-                    left.path("reason").asString(""));
+                    left.remaining(),
+                    left.directory(),
+                    left.sessionEnded() ? "" : ", and its session stays at the local broker",
+                    Objects.toString(left.reason(), ""));
         }
     }
 }

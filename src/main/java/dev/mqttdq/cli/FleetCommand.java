@@ -5,9 +5,12 @@ import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
+import dev.mqttdq.response.FleetResponse;
+import dev.mqttdq.response.Responses;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -72,41 +75,37 @@ final class FleetCommand implements Callable<Integer> {
                                     : "Removed site " + remove + ".");
             return ExitCode.OK;
         }
-        JsonNode fleet = address.client(terminal)
+        JsonNode body = address.client(terminal)
                 .get(ServiceClient.BRIDGE_API + "/fleet?limit=" + limit + "&status=" + ServiceClient.encode(status)
                         + "&search=" + ServiceClient.encode(search) + "&sort=" + ServiceClient.encode(sort));
+        FleetResponse fleet = Responses.read(body, FleetResponse.class);
         if (json) {
-            terminal.out().println(Json.pretty(fleet));
+            terminal.out().println(Json.pretty(body));
         } else {
             print(fleet);
         }
-        if (fleet.hasNonNull("problem")) {
-            terminal.err()
-                    .println("warning: the list may be outdated: "
-                            + Terminal.printable(fleet.path("problem").asString()));
+        if (fleet.problem() != null) {
+            terminal.err().println("warning: the list may be outdated: " + Terminal.printable(fleet.problem()));
             return ExitCode.REMAINS;
         }
         return ExitCode.OK;
     }
 
-    private void print(JsonNode fleet) {
+    private void print(FleetResponse fleet) {
         terminal.out()
                 .println("Sites: "
-                        + fleet.path("counts")
-                                .propertyStream()
-                                .map(count -> count.getValue().asString() + " " + count.getKey())
+                        + fleet.counts().entrySet().stream()
+                                .map(count -> count.getValue() + " " + count.getKey())
                                 .collect(Collectors.joining(", ")));
-        if (fleet.hasNonNull("last_skipped")) {
-            long skipped = fleet.path("skipped")
-                    .valueStream()
-                    .mapToLong(JsonNode::asLong)
-                    .sum();
+        if (fleet.lastSkipped() != null) {
+            long skipped =
+                    fleet.skipped().values().stream().mapToLong(Long::longValue).sum();
             terminal.out()
                     .println("Skipped messages: " + skipped + ", the last on "
-                            + Terminal.printable(fleet.path("last_skipped").asString()));
+                            + Terminal.printable(fleet.lastSkipped()));
         }
         terminal.out().println();
-        Instant now = Instant.parse(fleet.path("time").asString());
+
         terminal.table(
                 List.of(
                         "SITE",
@@ -121,29 +120,28 @@ final class FleetCommand implements Callable<Integer> {
                         "FREE",
                         "CERT-EXPIRY",
                         "REASON"),
-                fleet.path("sites")
-                        .valueStream()
-                        .map(site -> List.of(
-                                cell(site, "name"),
-                                cell(site, "status"),
-                                site.hasNonNull("last_contact")
-                                        ? Formats.duration(
-                                                Duration.between(Instant.parse(cell(site, "last_contact")), now))
-                                        : Formats.NONE,
-                                cell(site, "version"),
-                                cell(site, "waiting"),
-                                Formats.age(site.path("oldest_age_ms")),
-                                cell(site, "drop"),
-                                cell(site, "dead_letters"),
-                                cell(site, "config_hash"),
-                                site.hasNonNull("free_bytes")
-                                        ? Formats.bytes(site.path("free_bytes").asLong())
-                                        : Formats.NONE,
-                                cell(site, "certificate_expiry").replaceFirst("T.*", ""),
-                                site.hasNonNull("reason") ? cell(site, "reason") : "")));
+                fleet.sites().stream().map(site -> row(site, fleet.time())));
     }
 
-    private static String cell(JsonNode site, String field) {
-        return site.hasNonNull(field) ? site.path(field).asString() : Formats.NONE;
+    private static List<String> row(FleetResponse.SiteRow site, Instant now) {
+        return Formats.cells(
+                site.name(),
+                site.status(),
+                site.lastContact() == null ? Formats.NONE : Formats.duration(Duration.between(site.lastContact(), now)),
+                cell(site.version()),
+                cell(site.waiting()),
+                Formats.age(site.oldestAgeMs()),
+                cell(site.drop()),
+                cell(site.deadLetters()),
+                cell(site.configHash()),
+                site.freeBytes() == null
+                        ? Formats.NONE
+                        : Formats.bytes(site.freeBytes().doubleValue()),
+                cell(site.certificateExpiry()).replaceFirst("T.*", ""),
+                site.reason());
+    }
+
+    private static String cell(@Nullable Object value) {
+        return Objects.toString(value, Formats.NONE);
     }
 }

@@ -2,16 +2,22 @@ package dev.mqttdq.cli;
 
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
+import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.cli.support.TimeRange;
+import dev.mqttdq.response.Deleted;
+import dev.mqttdq.response.MessageView;
+import dev.mqttdq.response.Resent;
+import dev.mqttdq.response.Responses;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -77,13 +83,20 @@ final class MessagesCommand {
         List<JsonNode> found = messages(selection, dead).limit(limit + 1L).toList();
         Stream<JsonNode> shown = found.stream().limit(limit);
         if (json) {
-            found.stream().findFirst().ifPresent(terminal::warnIfRedacted);
+            found.stream().findFirst().map(MessagesCommand::read).ifPresent(terminal::warnIfRedacted);
             terminal.out()
                     .println(Json.pretty(JsonNodeFactory.instance.arrayNode().addAll(shown.toList())));
         } else {
             terminal.table(
                     List.of("ID", "TIME", "QOS", "BYTES", "TOPIC", "REASON"),
-                    shown.map(message -> StatusCommand.cells(message, "id", "time", "qos", "size", "topic", "reason")));
+                    shown.map(MessagesCommand::read)
+                            .map(message -> Formats.cells(
+                                    message.id(),
+                                    message.time(),
+                                    message.qos(),
+                                    message.size(),
+                                    message.topic(),
+                                    message.reason())));
         }
         if (found.size() > limit) {
             terminal.err().println("More messages match. Raise --limit, or use 'messages export'.");
@@ -110,7 +123,8 @@ final class MessagesCommand {
                 new InputStreamReader(selection.address.client(terminal).open(path, null), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 if (count == 0) {
-                    terminal.warnIfRedacted(Json.read(new ByteArrayInputStream(line.getBytes(StandardCharsets.UTF_8))));
+                    terminal.warnIfRedacted(
+                            read(Json.read(new ByteArrayInputStream(line.getBytes(StandardCharsets.UTF_8)))));
                 }
                 terminal.out().println(line);
                 if (terminal.out().checkError()) {
@@ -137,7 +151,7 @@ final class MessagesCommand {
         List<String> ids = chosen != null
                 ? chosen
                 : messages(selection, true)
-                        .map(message -> message.path("id").asString())
+                        .map(message -> Objects.requireNonNull(read(message).id()))
                         .toList();
         ServiceClient service = selection.address.client(terminal);
         long resent = 0;
@@ -148,9 +162,8 @@ final class MessagesCommand {
             String query = ids.subList(start, Math.min(ids.size(), start + PAGE_SIZE)).stream()
                     .map(id -> "id=" + ServiceClient.encode(id))
                     .collect(Collectors.joining("&"));
-            resent += service.post(selection.path() + "/resend?" + query, "")
-                    .path("resent")
-                    .asLong();
+            resent += Responses.read(service.post(selection.path() + "/resend?" + query, ""), Resent.class)
+                    .resent();
         }
         terminal.out().println("Resent " + resent + " of " + ids.size() + " messages.");
     }
@@ -169,7 +182,12 @@ final class MessagesCommand {
         String path = ServiceClient.BRIDGE_API + "/bridges/" + ServiceClient.encode(bridge) + "/replay/messages";
         JsonNode result =
                 address.client(terminal).send("DELETE", path + range.query(topic == null ? "#" : topic), null);
-        terminal.out().println("Deleted " + result.path("deleted").asLong() + " kept messages.");
+        terminal.out()
+                .println("Deleted " + Responses.read(result, Deleted.class).deleted() + " kept messages.");
+    }
+
+    private static MessageView read(JsonNode message) {
+        return Responses.read(message, MessageView.class);
     }
 
     /** Fetches pages on demand. */

@@ -7,7 +7,9 @@ import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.message.Printable;
-import java.util.ArrayList;
+import dev.mqttdq.response.QueuePage;
+import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.Responses;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -51,24 +53,33 @@ final class QueuesCommand {
                 .equals("false");
         String cursor = "";
         while (more) {
-            JsonNode page = service.get(ServiceClient.API + "/queues?limit=1000" + cursor);
-            page.path("data").forEach(queues::add);
-            terminal.warnOfFailedNodes(page.at("/meta/failed_nodes"));
-            more = page.at("/meta/hasnext").asBoolean(false);
-            cursor = "&cursor=" + page.at("/meta/cursor").asString("");
+            QueuePage page =
+                    Responses.read(service.get(ServiceClient.API + "/queues?limit=1000" + cursor), QueuePage.class);
+            queues.addAll(page.data());
+            terminal.warnOfFailedNodes(page.meta().failedNodes());
+            more = page.meta().hasnext();
+            cursor = "&cursor=" + page.meta().cursor();
         }
         return queues;
+    }
+
+    static QueueStats stats(JsonNode queue) {
+        return Responses.read(queue.path("stats"), QueueStats.class);
     }
 
     static void table(JsonNode queues, Terminal terminal) {
         terminal.table(
                 List.of("QUEUE", "BACKLOG", "CONSUMERS", "ACKED", "DROPPED", "OLDEST", "PROBLEM"),
                 queues.valueStream().map(queue -> {
-                    List<String> row = new ArrayList<>(StatusCommand.cells(
-                            queue, "name", "stats/messages", "stats/subscribers", "stats/acked", "stats/dropped"));
-                    row.add(Formats.age(queue.at("/stats/oldest_age_ms")));
-                    row.add(queue.at("/stats/problem").asString(""));
-                    return row;
+                    QueueStats stats = stats(queue);
+                    return Formats.cells(
+                            queue.path("name").asString(),
+                            stats.messages(),
+                            stats.subscribers(),
+                            stats.acked(),
+                            stats.dropped(),
+                            Formats.age(stats.oldestAgeMs()),
+                            stats.problem());
                 }));
     }
 
@@ -162,7 +173,7 @@ final class QueuesCommand {
             @Option(names = "--force", description = "Delete it even if it holds messages.") boolean force,
             @Mixin Options options) {
         ServiceClient service = options.address.client(terminal);
-        if (!force && (service.get(path(name)).at("/stats/messages").asLong(0) > 0 || hasDeadLetters(service, name))) {
+        if (!force && (stats(service.get(path(name))).messages() > 0 || hasDeadLetters(service, name))) {
             throw new CommandFailure(
                     ExitCode.INVALID,
                     "Queue " + name + " holds messages or dead letters. Pass --force to delete them with it.");

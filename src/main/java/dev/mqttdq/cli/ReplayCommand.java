@@ -8,6 +8,10 @@ import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.cli.support.TimeRange;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.response.ReplayPreview;
+import dev.mqttdq.response.ReplayStatus;
+import dev.mqttdq.response.ReplayStatus.Replay;
+import dev.mqttdq.response.Responses;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +26,8 @@ final class ReplayCommand implements Callable<Integer> {
 
     private static final long POLL_MILLIS = 250;
     private static final int POLLS_PER_LINE = 8;
+    private static final String ENDED =
+            "The replay has ended, because the bridge was restarted, reconfigured or moved. Start it again.";
 
     private final Terminal terminal;
 
@@ -58,98 +64,106 @@ final class ReplayCommand implements Callable<Integer> {
         ServiceClient service = address.client(terminal);
         String path = ServiceClient.BRIDGE_API + "/bridges/" + ServiceClient.encode(bridge) + "/replay";
         if (cancel) {
-            report(service.send("DELETE", path, null).path("replay"));
+            report(service.send("DELETE", path, null));
             return ExitCode.OK;
         }
         String query = range.query(topic);
         if (dryRun) {
-            JsonNode size = service.get(path + "/preview" + query);
-            terminal.out().println(json ? Json.pretty(size) : "A replay would send " + describe(size) + ".");
-            if (size.hasNonNull("incomplete_before")) {
+            JsonNode body = service.get(path + "/preview" + query);
+            ReplayPreview size = Responses.read(body, ReplayPreview.class);
+            terminal.out()
+                    .println(
+                            json
+                                    ? Json.pretty(body)
+                                    : "A replay would send " + describe(size.messages(), size.bytes()) + ".");
+            if (size.incompleteBefore() != null) {
                 terminal.err()
-                        .println("warning: not all messages that were delivered before "
-                                + Printable.of(size.path("incomplete_before").asString()) + " are kept.");
+                        .println("warning: not all messages that were delivered before " + size.incompleteBefore()
+                                + " are kept.");
             }
             describeKept(service.get(path));
             return ExitCode.OK;
         }
-        JsonNode replay = follow(service, path, service.post(path + query, "").path("replay"));
-        report(replay);
-        if (replay.path("state").asString("").equals("done")) {
+        JsonNode last = follow(service, path, service.post(path + query, ""));
+        report(last);
+        if (replay(last).state().equals("done")) {
             return ExitCode.OK;
         }
         describeKept(service.get(path));
         return ExitCode.REMAINS;
     }
 
-    private void describeKept(JsonNode status) {
-        JsonNode since = status.path("kept_since");
+    private void describeKept(JsonNode body) {
+        ReplayStatus status = Responses.read(body, ReplayStatus.class);
         terminal.err()
                 .println(
-                        since.isString()
-                                ? status.path("kept_messages").asLong() + " messages are kept since "
-                                        + Printable.of(since.asString()) + "."
+                        status.keptSince() != null
+                                ? status.keptMessages() + " messages are kept since " + status.keptSince() + "."
                                 : "No messages are kept.");
-        long skipped = status.path("not_kept").asLong(0);
+        long skipped = status.notKept();
         if (skipped > 0) {
             terminal.err().println("warning: " + skipped + " delivered messages got no copy.");
         }
-        if (status.hasNonNull("problem")) {
-            terminal.err()
-                    .println("warning: " + Printable.of(status.path("problem").asString()));
+        if (status.problem() != null) {
+            terminal.err().println("warning: " + Printable.of(status.problem()));
         }
     }
 
-    private static String describe(JsonNode size) {
-        return size.path("messages").asLong() + " messages ("
-                + Formats.bytes(size.path("bytes").asLong()) + ")";
+    private static String describe(long messages, long bytes) {
+        return messages + " messages (" + Formats.bytes(bytes) + ")";
     }
 
-    private JsonNode follow(ServiceClient service, String path, JsonNode started) {
-        JsonNode replay = started;
-        boolean announced = false;
-        for (int polls = 1; replay.path("state").asString("").matches("counting|sending"); polls++) {
-            new CompletableFuture<Boolean>()
-                    .completeOnTimeout(true, POLL_MILLIS, TimeUnit.MILLISECONDS)
-                    .join();
-            replay = service.get(path).path("replay");
-            if (!replay.path("from").equals(started.path("from"))) {
-                throw new CommandFailure(
-                        ExitCode.REMAINS,
-                        "The replay has ended, because the bridge was restarted, reconfigured or moved. Start it again.");
-            }
-            if (!announced && !replay.path("state").asString().equals("counting")) {
-                announced = true;
-                terminal.err().println("Replaying " + describe(replay) + ". To stop, run this command with --cancel.");
-            } else if (announced && polls % POLLS_PER_LINE == 0) {
-                terminal.err()
-                        .println("Replaying: " + replay.path("sent") + " of " + replay.path("messages")
-                                + reason(replay));
-            }
+    private static Replay replay(JsonNode status) {
+        Replay replay = Responses.read(status, ReplayStatus.class).replay();
+        if (replay == null) {
+            throw new CommandFailure(ExitCode.REMAINS, ENDED);
         }
         return replay;
     }
 
-    private static String reason(JsonNode replay) {
-        return replay.hasNonNull("reason")
-                ? " (" + Printable.of(replay.path("reason").asString()) + ")"
-                : "";
+    private JsonNode follow(ServiceClient service, String path, JsonNode started) {
+        JsonNode status = started;
+        Replay replay = replay(status);
+        boolean announced = false;
+        for (int polls = 1; replay.state().matches("counting|sending"); polls++) {
+            new CompletableFuture<Boolean>()
+                    .completeOnTimeout(true, POLL_MILLIS, TimeUnit.MILLISECONDS)
+                    .join();
+            status = service.get(path);
+            replay = replay(status);
+            if (!replay.from().equals(replay(started).from())) {
+                throw new CommandFailure(ExitCode.REMAINS, ENDED);
+            }
+            if (!announced && !replay.state().equals("counting")) {
+                announced = true;
+                terminal.err()
+                        .println("Replaying " + describe(replay.messages(), replay.bytes())
+                                + ". To stop, run this command with --cancel.");
+            } else if (announced && polls % POLLS_PER_LINE == 0) {
+                terminal.err().println("Replaying: " + replay.sent() + " of " + replay.messages() + reason(replay));
+            }
+        }
+        return status;
     }
 
-    private void report(JsonNode replay) {
+    private static String reason(Replay replay) {
+        return replay.reason() != null ? " (" + Printable.of(replay.reason()) + ")" : "";
+    }
+
+    private void report(JsonNode body) {
+        Replay replay = Responses.read(body, ReplayStatus.class).replay();
         if (json) {
-            terminal.out().println(replay.isMissingNode() ? "null" : Json.pretty(replay));
-        } else if (replay.isMissingNode()) {
+            terminal.out().println(replay == null ? "null" : Json.pretty(body.path("replay")));
+        } else if (replay == null) {
             terminal.out().println("No replay is active.");
         } else {
-            String state = replay.path("state").asString();
-            // Release 0.4.0 does not count deliveries.
-            String delivered = state.equals("done") || !replay.has("delivered")
-                    ? ""
-                    : ", " + replay.path("delivered") + " delivered";
+            String state = replay.state();
+
+            String delivered =
+                    state.equals("done") || replay.delivered() == null ? "" : ", " + replay.delivered() + " delivered";
             terminal.out()
-                    .println("Replay " + state + ": sent " + replay.path("sent") + " of " + replay.path("messages")
-                            + " messages" + delivered + reason(replay) + ".");
+                    .println("Replay " + state + ": sent " + replay.sent() + " of " + replay.messages() + " messages"
+                            + delivered + reason(replay) + ".");
         }
     }
 }

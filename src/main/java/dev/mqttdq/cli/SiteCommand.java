@@ -2,9 +2,10 @@ package dev.mqttdq.cli;
 
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
+import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.SiteNames;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import tools.jackson.databind.JsonNode;
 
 @Command(name = "site", description = "Say why a running service has a new node name.")
 final class SiteCommand {
@@ -29,9 +30,8 @@ final class SiteCommand {
     }
 
     private void answer(ServiceClient.Address address, String answer, String summary) {
-        JsonNode names = address.client(terminal).post(ServiceClient.BRIDGE_API + "/site/" + answer, "");
-        terminal.out()
-                .println(Terminal.printable(summary.formatted(
-                        names.path("node").asString(), names.path("former_node").asString())));
+        SiteNames names = Responses.read(
+                address.client(terminal).post(ServiceClient.BRIDGE_API + "/site/" + answer, ""), SiteNames.class);
+        terminal.out().println(Terminal.printable(summary.formatted(names.node(), names.formerNode())));
     }
 }

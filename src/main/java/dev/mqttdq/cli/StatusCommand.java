@@ -1,12 +1,17 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
-import java.util.ArrayList;
+import dev.mqttdq.response.BridgeSummary;
+import dev.mqttdq.response.FailedNode;
+import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.StatusResponse;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -33,32 +38,33 @@ final class StatusCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         ServiceClient service = address.client(terminal);
-        ObjectNode status = (ObjectNode) service.get(ServiceClient.BRIDGE_API + "/status");
-        status.set("bridges", service.get(ServiceClient.BRIDGE_API + "/bridges").path("bridges"));
-        status.set("queues", QueuesCommand.all(service, terminal));
+        ObjectNode body = (ObjectNode) service.get(ServiceClient.BRIDGE_API + "/status");
+        StatusResponse status = Responses.read(body, StatusResponse.class);
+        JsonNode bridges = service.get(ServiceClient.BRIDGE_API + "/bridges").path("bridges");
+        JsonNode queues = QueuesCommand.all(service, terminal);
         // The API's status covers only bridges.
-        if (status.has("config_problems")
-                || status.path("queues")
-                        .valueStream()
-                        .anyMatch(queue -> queue.path("stats").has("problem"))) {
-            status.put("status", "degraded");
-        }
+        boolean ok = status.status().equals("ok")
+                && status.configProblems().isEmpty()
+                && queues.valueStream()
+                        .allMatch(queue -> QueuesCommand.stats(queue).problem() == null);
+        String overall = ok ? "ok" : "degraded";
         if (json) {
-            terminal.out().println(Json.pretty(status));
+            terminal.out()
+                    .println(Json.pretty(
+                            body.put("status", overall).set("bridges", bridges).set("queues", queues)));
         } else {
-            print(status);
+            terminal.out().println("Status: " + overall);
+            print(status, Responses.readAll(bridges, BridgeSummary.class), queues);
         }
-        return status.path("status").asString().equals("ok") ? ExitCode.OK : ExitCode.REMAINS;
+        return ok ? ExitCode.OK : ExitCode.REMAINS;
     }
 
-    private void print(JsonNode status) {
-        terminal.out().println("Status: " + status.path("status").asString());
-        status.path("config_problems")
-                .forEach(problem -> terminal.out().println("Configuration rejected: " + problem.asString()));
-        status.path("config_warnings").forEach(warning -> terminal.out().println("Warning: " + warning.asString()));
-        status.at("/cluster/failed_nodes")
-                .forEach(node -> terminal.out()
-                        .println("Unreachable node: " + String.join(": ", cells(node, "node", "reason"))));
+    private void print(StatusResponse status, List<BridgeSummary> bridges, JsonNode queues) {
+        status.configProblems().forEach(problem -> terminal.out().println("Configuration rejected: " + problem));
+        status.configWarnings().forEach(warning -> terminal.out().println("Warning: " + warning));
+        for (FailedNode node : status.cluster().failedNodes()) {
+            terminal.out().println("Unreachable node: " + node.node() + ": " + node.reason());
+        }
         terminal.out().println();
         terminal.table(
                 List.of(
@@ -72,58 +78,55 @@ final class StatusCommand implements Callable<Integer> {
                         "DRAINED-IN",
                         "FULL-IN",
                         "REASON"),
-                status.path("bridges").valueStream().map(StatusCommand::row));
-        status.path("bridges").forEach(this::printNotes);
-        List<JsonNode> batched = status.path("bridges")
-                .valueStream()
-                .filter(bridge -> bridge.has("batches"))
-                .toList();
+                bridges.stream().map(StatusCommand::row));
+        bridges.forEach(this::printNotes);
+        List<BridgeSummary> batched =
+                bridges.stream().filter(bridge -> bridge.batches() != null).toList();
         if (!batched.isEmpty()) {
             terminal.out().println();
             terminal.table(
                     List.of("BATCHED", "SENT", "RECEIVED", "MESSAGES", "BYTES-BEFORE", "BYTES-AFTER", "GAPS"),
-                    batched.stream()
-                            .map(bridge -> cells(
-                                    bridge,
-                                    "name",
-                                    "batches/sent",
-                                    "batches/received",
-                                    "batches/messages",
-                                    "batches/bytes_before",
-                                    "batches/bytes_after",
-                                    "batches/gaps")));
+                    batched.stream().map(StatusCommand::batchRow));
         }
-        if (!status.path("queues").isEmpty()) {
+        if (!queues.isEmpty()) {
             terminal.out().println();
-            QueuesCommand.table(status.path("queues"), terminal);
+            QueuesCommand.table(queues, terminal);
         }
     }
 
     /** The status ok has no reason, but it may have advice and warnings. */
-    private void printNotes(JsonNode bridge) {
-        if (bridge.path("status").asString().equals("ok")) {
+    private void printNotes(BridgeSummary bridge) {
+        if (bridge.status().equals("ok")) {
             Stream.concat(
-                            Stream.of(bridge.path("advice")),
-                            bridge.path("warnings").valueStream().map(warning -> warning.path("message")))
-                    .filter(JsonNode::isString)
-                    .forEach(note -> terminal.out()
-                            .println("Note on " + bridge.path("name").asString() + ": " + note.asString()));
+                            Stream.ofNullable(bridge.advice()),
+                            bridge.warnings().stream().map(BridgeSummary.Warning::message))
+                    .forEach(note -> terminal.out().println("Note on " + bridge.name() + ": " + note));
         }
     }
 
-    private static List<String> row(JsonNode bridge) {
-        List<String> row = new ArrayList<>(cells(bridge, "name", "status"));
-        row.add(Long.toString(
-                bridge.path("enqueue").asLong() - bridge.path("dequeue").asLong()));
-        row.addAll(cells(bridge, "publish", "drop", "dead_letters"));
-        row.add(Formats.age(bridge.path("oldest_age_ms")));
-        row.add(Formats.until(bridge.path("drained_at")));
-        row.add(Formats.until(bridge.path("full_at")));
-        row.addAll(cells(bridge, "status_reason"));
-        return row;
+    private static List<String> row(BridgeSummary bridge) {
+        return Formats.cells(
+                bridge.name(),
+                bridge.status(),
+                bridge.enqueue() - bridge.dequeue(),
+                bridge.publish(),
+                bridge.drop(),
+                bridge.deadLetters(),
+                Formats.age(bridge.oldestAgeMs()),
+                Formats.until(bridge.drainedAt()),
+                Formats.until(bridge.fullAt()),
+                bridge.statusReason());
     }
 
-    static List<String> cells(JsonNode row, String... fields) {
-        return Stream.of(fields).map(field -> row.at("/" + field).asString("")).toList();
+    private static List<String> batchRow(BridgeSummary bridge) {
+        BatchStats batches = Objects.requireNonNull(bridge.batches());
+        return Formats.cells(
+                bridge.name(),
+                batches.sent(),
+                batches.received(),
+                batches.messages(),
+                batches.bytesBefore(),
+                batches.bytesAfter(),
+                batches.gaps());
     }
 }

@@ -6,13 +6,17 @@ import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.Polling;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
+import dev.mqttdq.response.FailedNode;
+import dev.mqttdq.response.MessageView;
+import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.TailResponse;
 import java.time.Duration;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.MissingNode;
 
 @Command(name = "tail", description = "Print a bridge's messages as they are delivered.")
 final class TailCommand implements Runnable {
@@ -49,22 +53,24 @@ final class TailCommand implements Runnable {
         String path = ServiceClient.BRIDGE_API + "/bridges/" + ServiceClient.encode(bridge) + "/tail?topic="
                 + ServiceClient.encode(topic) + "&cursor=";
         String cursor = "";
-        JsonNode failed = MissingNode.getInstance();
+        List<FailedNode> failed = List.of();
         long printed = 0;
         // An error means that the reader of a pipe has exited.
         while (!terminal.out().checkError()) {
-            JsonNode page = service.get(path + cursor);
-            cursor = page.path("cursor").asString();
-            if (!page.path("failed_nodes").equals(failed)) {
-                failed = page.path("failed_nodes");
+            JsonNode body = service.get(path + cursor);
+            TailResponse page = Responses.read(body, TailResponse.class);
+            cursor = page.cursor();
+            if (!page.failedNodes().equals(failed)) {
+                failed = page.failedNodes();
                 terminal.warnOfFailedNodes(failed);
             }
             reportMissed(page);
-            for (JsonNode message : page.path("messages")) {
+            for (int i = 0; i < page.messages().size(); i++) {
+                MessageView message = page.messages().get(i);
                 if (printed == 0) {
                     terminal.warnIfRedacted(message);
                 }
-                terminal.out().println(json ? Json.line(message) : line(message));
+                terminal.out().println(json ? Json.line(body.path("messages").path(i)) : line(message));
                 if (++printed == count) {
                     return;
                 }
@@ -73,29 +79,28 @@ final class TailCommand implements Runnable {
         }
     }
 
-    private void reportMissed(JsonNode page) {
-        long missed = page.path("missed").asLong();
+    private void reportMissed(TailResponse page) {
+        long missed = page.missed();
         if (missed > 0) {
             terminal.err()
                     .println("warning: missed " + missed
                             + " messages, because the bridge is faster than this viewer. Narrow --topic.");
         }
-        if (page.path("gap").asBoolean()) {
+        if (page.gap()) {
             terminal.err().println("warning: the tail was interrupted, so an unknown number of messages is missing.");
         }
     }
 
-    private static String line(JsonNode message) {
-        String size = message.path("size").asString() + " bytes";
-        String payload = message.path("payload").asString();
-        if (message.path("redacted").asBoolean(false)) {
+    private static String line(MessageView message) {
+        String size = message.size() + " bytes";
+        String payload = message.payload();
+        if (message.redacted()) {
             payload = "(" + size + ")";
-        } else if (message.path("encoding").asString().equals("base64")) {
+        } else if (message.encoding().equals("base64")) {
             payload = "(binary, " + size + ")";
-        } else if (message.path("truncated").asBoolean()) {
+        } else if (message.truncated()) {
             payload += "... (" + size + ")";
         }
-        return Terminal.printable(
-                message.path("time").asString() + " " + message.path("topic").asString() + " " + payload);
+        return Terminal.printable(message.time() + " " + message.topic() + " " + payload);
     }
 }

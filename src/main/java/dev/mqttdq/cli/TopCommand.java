@@ -8,6 +8,10 @@ import dev.mqttdq.cli.support.Polling;
 import dev.mqttdq.cli.support.Seconds;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
+import dev.mqttdq.response.BridgeSummary;
+import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.TopResponse;
+import dev.mqttdq.response.TopicCounts;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -64,10 +68,9 @@ final class TopCommand implements Runnable {
         String path = ServiceClient.BRIDGE_API + "/bridges/"
                 + ServiceClient.encode(bridge != null ? bridge : onlyBridge(service)) + "/top?limit=" + limit + "&by="
                 + ServiceClient.encode(by);
-        JsonNode top = service.get(path);
-        long remaining = top.path("continuous").asBoolean()
-                ? 0
-                : seconds - top.path("seconds").asLong();
+        JsonNode body = service.get(path);
+        TopResponse top = Responses.read(body, TopResponse.class);
+        long remaining = top.continuous() ? 0 : seconds - top.seconds();
         if (remaining > 0) {
             terminal.err()
                     .println(
@@ -75,22 +78,23 @@ final class TopCommand implements Runnable {
         }
         for (; remaining > 0; remaining -= POLL_SECONDS) {
             Polling.pause(Duration.ofSeconds(Math.min(remaining, POLL_SECONDS)));
-            top = service.get(path);
+            body = service.get(path);
+            top = Responses.read(body, TopResponse.class);
         }
-        terminal.warnOfFailedNodes(top.path("failed_nodes"));
+        terminal.warnOfFailedNodes(top.failedNodes());
         if (json) {
-            terminal.out().println(Json.pretty(top));
+            terminal.out().println(Json.pretty(body));
         } else {
-            print(top);
+            print(top.counts(), Math.max(1, top.seconds()));
         }
     }
 
     private static String onlyBridge(ServiceClient service) {
-        List<String> names = service.get(ServiceClient.BRIDGE_API + "/bridges")
-                .path("bridges")
-                .valueStream()
-                .filter(one -> one.path("config_state").asString().equals("enabled"))
-                .map(one -> one.path("name").asString())
+        List<String> names = Responses.readAll(
+                        service.get(ServiceClient.BRIDGE_API + "/bridges").path("bridges"), BridgeSummary.class)
+                .stream()
+                .filter(one -> one.configState().equals("enabled"))
+                .map(BridgeSummary::name)
                 .toList();
         if (names.size() != 1) {
             throw new CommandFailure(
@@ -102,32 +106,28 @@ final class TopCommand implements Runnable {
         return names.get(0);
     }
 
-    private void print(JsonNode top) {
-        long elapsed = Math.max(1, top.path("seconds").asLong());
-        long bytes = top.path("bytes").asLong();
+    private void print(TopicCounts top, long elapsed) {
+        long bytes = top.bytes();
         terminal.out()
                 .printf(
                         "Delivered %d messages (%s) in %s.%n%n",
-                        top.path("messages").asLong(),
-                        Formats.bytes(bytes),
-                        Formats.duration(Duration.ofSeconds(elapsed)));
+                        top.messages(), Formats.bytes(bytes), Formats.duration(Duration.ofSeconds(elapsed)));
         terminal.table(
                 List.of("BYTES", "SHARE", "PER-DAY", "MESSAGES", "TOPIC"),
-                top.path("topics").valueStream().map(topic -> {
-                    double own = topic.path("bytes").asLong();
-                    return List.of(
+                top.topics().stream().map(topic -> {
+                    double own = topic.bytes();
+                    return Formats.cells(
                             Formats.bytes(own),
                             Math.round(100 * own / bytes) + "%",
                             Formats.bytes(own * Duration.ofDays(1).toSeconds() / elapsed),
-                            topic.path("messages").asString(),
-                            topic.path("topic").asString());
+                            topic.messages(),
+                            topic.topic());
                 }));
-        if (top.path("error_messages").asLong() > 0) {
+        if (top.errorMessages() > 0) {
             terminal.out()
                     .printf(
                             "%nThere are too many topics to count exactly. Each may have up to %s and %d messages more.%n",
-                            Formats.bytes(top.path("error_bytes").asLong()),
-                            top.path("error_messages").asLong());
+                            Formats.bytes(top.errorBytes()), top.errorMessages());
         }
     }
 }

@@ -2,11 +2,15 @@ package dev.mqttdq.cli;
 
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
+import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.Seconds;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
+import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.Verification;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,45 +75,49 @@ final class VerifyCommand implements Callable<Integer> {
         String path = "/bridges/" + ServiceClient.encode(bridge) + "/verify?topic=" + ServiceClient.encode(topic)
                 + (count == null ? "" : "&count=" + count) + (firstHop ? "&first_hop=true" : "") + "&timeout_s="
                 + timeout + "&observe=" + !unobserved;
-        JsonNode result = address.client(terminal).post(ServiceClient.BRIDGE_API + path, "");
-        if (firstHop && !result.has("first_hop")) {
+        JsonNode body = address.client(terminal).post(ServiceClient.BRIDGE_API + path, "");
+        if (firstHop && !body.has("first_hop")) {
             throw new CommandFailure(ExitCode.INVALID, "The service does not support --first-hop. Upgrade it");
         }
-        return switch (result.path("outcome").asString()) {
-            case "verified" -> print(result, "Verified", ExitCode.OK);
-            case "acknowledged_not_verified" -> print(result, "Acknowledged, not verified", ExitCode.REMAINS);
-            default -> print(result, "Failed", ExitCode.INVALID);
+        Verification result = Responses.read(body, Verification.class);
+        if (json) {
+            terminal.out().println(Json.pretty(body));
+        } else {
+            print(result);
+        }
+        return switch (result.outcome()) {
+            case VERIFIED -> ExitCode.OK;
+            case ACKNOWLEDGED_NOT_VERIFIED -> ExitCode.REMAINS;
+            case FAILED -> ExitCode.INVALID;
         };
     }
 
-    private int print(JsonNode result, String outcome, int exitCode) {
-        if (json) {
-            terminal.out().println(Json.pretty(result));
-            return exitCode;
-        }
+    private void print(Verification result) {
+        String outcome = switch (result.outcome()) {
+            case VERIFIED -> "Verified";
+            case ACKNOWLEDGED_NOT_VERIFIED -> "Acknowledged, not verified";
+            case FAILED -> "Failed";
+        };
         if (firstHop) {
             terminal.out().println(outcome + ": first hop of " + bridge);
             terminal.table(
                     List.of("QOS", "SENT", "KEPT"),
-                    result.path("first_hop").valueStream().map(row -> StatusCommand.cells(row, "qos", "sent", "kept")));
+                    Objects.requireNonNull(result.firstHop()).stream()
+                            .map(row -> Formats.cells(row.qos(), row.sent(), row.kept())));
         } else {
-            terminal.out()
-                    .println(outcome + ": " + topic + " -> "
-                            + result.path("remote_topic").asString());
+            terminal.out().println(outcome + ": " + topic + " -> " + result.remoteTopic());
             terminal.table(
                     List.of("SENT", "DELIVERED", "MISSING", "DUPLICATES", "MEDIAN MS", "MAX MS"),
-                    Stream.of(StatusCommand.cells(
-                            result,
-                            "sent",
-                            "delivered",
-                            "missing",
-                            "duplicates",
-                            "median_latency_ms",
-                            "max_latency_ms")));
+                    Stream.of(Formats.cells(
+                            result.sent(),
+                            result.delivered(),
+                            result.missing(),
+                            result.duplicates(),
+                            result.medianLatencyMs(),
+                            result.maxLatencyMs())));
         }
-        if (result.hasNonNull("reason")) {
-            terminal.out().println(result.get("reason").asString());
+        if (result.reason() != null) {
+            terminal.out().println(result.reason());
         }
-        return exitCode;
     }
 }

@@ -4,6 +4,7 @@ import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.mqtt.connection.Packets;
+import dev.mqttdq.response.ListenerView;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;

@@ -3,6 +3,7 @@ package dev.mqttdq.listener;
 import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.response.ListenerView;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.handler.codec.DecoderException;

@@ -15,6 +15,7 @@ import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
+import dev.mqttdq.response.ListenerView;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;

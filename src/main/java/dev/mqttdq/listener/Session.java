@@ -10,6 +10,7 @@ import dev.mqttdq.listener.publish.PublishQueue;
 import dev.mqttdq.listener.publish.Qos2Repeats;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.InboundPublish;
+import dev.mqttdq.response.ListenerView;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import java.time.Duration;
 import java.util.Collections;

@@ -11,6 +11,7 @@ import dev.mqttdq.queues.dispatch.Priority;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.registry.CommonQueueSettings;
 import dev.mqttdq.queues.registry.QueueDefinition;
+import dev.mqttdq.response.QueueStats;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionQueue;

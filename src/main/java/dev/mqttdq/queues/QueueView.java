@@ -2,6 +2,7 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.queues.registry.QueueDefinition;
+import dev.mqttdq.response.QueueStats;
 import java.util.List;
 
 /**

@@ -1,6 +1,7 @@
 package dev.mqttdq.traffic;
 
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.response.TopicCounts;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -4,6 +4,7 @@ import dev.mqttdq.bridge.DeliveryTap;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.response.TopicCounts;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -24,6 +25,9 @@ import org.springframework.scheduling.annotation.Scheduled;
  * traffic.count_topics}, every bridge keeps its counter. Thread-safe; the bridges never take this lock.
  */
 public final class TrafficMonitor {
+
+    /** The most topics that one instance reports. */
+    public static final int MAX_TOPICS = TopicCounter.CAPACITY;
 
     private static final Logger log = LoggerFactory.getLogger(TrafficMonitor.class);
 

@@ -12,6 +12,7 @@ import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.transport.TlsClients;
+import dev.mqttdq.response.Verification;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,6 +1,7 @@
 package dev.mqttdq.verify;
 
 import dev.mqttdq.config.Route;
+import dev.mqttdq.response.Verification;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

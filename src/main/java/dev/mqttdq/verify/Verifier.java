@@ -1,5 +1,6 @@
 package dev.mqttdq.verify;
 
+import dev.mqttdq.response.Verification;
 import java.time.Duration;
 
 /** Checks that messages published at a bridge's source arrive at its destination. Thread-safe. */

@@ -13,7 +13,7 @@ import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.listener.QueueListener;
-import dev.mqttdq.queues.QueueStats;
+import dev.mqttdq.response.QueueStats;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;

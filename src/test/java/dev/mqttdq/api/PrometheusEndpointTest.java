@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.api.metrics.SeriesMeters;
 import dev.mqttdq.egress.ConnectorSnapshot.Status;
-import dev.mqttdq.queues.QueueStats;
+import dev.mqttdq.response.QueueStats;
 import dev.mqttdq.store.DropReason;
 import java.io.IOException;
 import java.time.Duration;

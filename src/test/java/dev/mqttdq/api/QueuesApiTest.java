@@ -3,9 +3,9 @@ package dev.mqttdq.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.queues.QueueStats;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
+import dev.mqttdq.response.QueueStats;
 import dev.mqttdq.store.StorageException;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.queues.QueueStats;
+import dev.mqttdq.response.QueueStats;
 import dev.mqttdq.testkit.Ports;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;

@@ -5,7 +5,7 @@ import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.queues.QueueStats;
+import dev.mqttdq.response.QueueStats;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.MqttDqApplication;
 import dev.mqttdq.bridge.status.BridgeStatus;
-import dev.mqttdq.cluster.view.ClusterView.FailedNode;
 import dev.mqttdq.cluster.view.ClusterViews;
 import dev.mqttdq.mqtt.ClientIdHash;
+import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Publisher;

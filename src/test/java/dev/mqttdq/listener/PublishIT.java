@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.value.Records;
+import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.WireClient;

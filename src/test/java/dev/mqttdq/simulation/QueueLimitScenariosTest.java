@@ -3,11 +3,11 @@ package dev.mqttdq.simulation;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.queues.QueueStats;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueTopic;
+import dev.mqttdq.response.QueueStats;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.bridge.DeliveryTap;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.response.TopicCounts;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;

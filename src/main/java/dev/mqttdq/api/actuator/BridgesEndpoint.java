@@ -1,12 +1,14 @@
 package dev.mqttdq.api.actuator;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.api.ConfigurationStates;
-import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.rest.BridgesController;
+import dev.mqttdq.api.rest.Overview;
 import dev.mqttdq.api.rest.Paging;
 import dev.mqttdq.api.security.AuditLog;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.UnknownBridgeException;
+import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.store.engine.OrphanQueue;
@@ -22,7 +24,6 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.stereotype.Component;
 import org.springframework.web.context.request.RequestAttributes;
 import org.springframework.web.context.request.RequestContextHolder;
-import tools.jackson.databind.node.ObjectNode;
 
 /** {@code /actuator/bridges}: the bridges of this instance only, with their settings and operations. */
 @Component
@@ -40,22 +41,18 @@ class BridgesEndpoint {
     }
 
     @ReadOperation
-    ObjectNode bridges() {
-        return BridgesController.overview(node.current(), configurations.current(), operations.orphans(), Paging.ALL);
+    Overview bridges() {
+        return Overview.of(node.current(), configurations.current(), operations.orphans(), Paging.ALL, false);
     }
 
     @ReadOperation
     @Nullable
-    ObjectNode bridge(@Selector String bridge) {
+    Details bridge(@Selector String bridge) {
         Configuration configuration = configurations.current().configuration();
         return node.current()
                 .bridge(bridge)
-                .map(state -> PluginApi.object()
-                        .putPOJO("state", state)
-                        .set(
-                                "settings",
-                                BridgesController.settings(configuration, bridge)
-                                        .orElse(null)))
+                .map(state -> new Details(
+                        state, BridgesController.settings(configuration, bridge).orElse(null)))
                 .orElse(null);
     }
 
@@ -82,6 +79,9 @@ class BridgesEndpoint {
             return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
         }
     }
+
+    @JsonInclude(JsonInclude.Include.ALWAYS)
+    record Details(BridgeSnapshot state, BridgesController.@Nullable ActiveSettings settings) {}
 
     enum Action {
         PAUSE,

@@ -1,20 +1,18 @@
 package dev.mqttdq.api.actuator;
 
-import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.kubernetes.Membership;
 import dev.mqttdq.cluster.kubernetes.Membership.Outlook;
 import dev.mqttdq.lifecycle.DrainReport;
 import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.ScaleDown;
+import dev.mqttdq.response.DrainResponse;
 import java.time.Duration;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.stereotype.Component;
-import tools.jackson.databind.node.ObjectNode;
 
 /** {@code /actuator/drain}: drains this instance before it is removed. Responds immediately; a read reports the progress. */
 @Component
@@ -34,7 +32,7 @@ class DrainEndpoint {
     }
 
     @ReadOperation
-    ObjectNode report() {
+    DrainResponse report() {
         return answer(scaleDown.report());
     }
 
@@ -46,7 +44,7 @@ class DrainEndpoint {
      */
     @WriteOperation
     @SuppressWarnings("MemberName")
-    ObjectNode drain(@Nullable Integer deadline_s, @Nullable Boolean if_leaving) {
+    DrainResponse drain(@Nullable Integer deadline_s, @Nullable Boolean if_leaving) {
         int seconds = deadline_s == null ? DEFAULT_DEADLINE_S : deadline_s;
         if (seconds < 1 || seconds > MAX_DEADLINE_S) {
             throw new InvalidEndpointRequestException(
@@ -57,25 +55,28 @@ class DrainEndpoint {
         return asked != null && !asked.leaving() ? report() : answer(scaleDown.drain(Duration.ofSeconds(seconds)));
     }
 
-    private ObjectNode answer(DrainReport report) {
+    private DrainResponse answer(DrainReport report) {
         Outlook asked = outlook;
-        return PluginApi.object()
-                .put("state", report.state().label())
-                .put("leaving", asked == null ? null : asked.leaving())
-                .put("leaving_reason", asked == null ? null : asked.reason())
-                .putPOJO("bridges", left("bridge", report.bridges()))
-                .putPOJO("queues", left("queue", report.queues()));
+        return new DrainResponse(
+                report.state().label(),
+                asked == null ? null : asked.leaving(),
+                asked == null ? null : asked.reason(),
+                report.bridges().stream()
+                        .map(bridge -> backlog(bridge.name(), null, bridge))
+                        .toList(),
+                report.queues().stream()
+                        .map(queue -> backlog(null, queue.name(), queue))
+                        .toList());
     }
 
-    private static List<ObjectNode> left(String kind, List<Progress> all) {
-        return all.stream()
-                .map(remains -> PluginApi.object()
-                        .put(kind, remains.name())
-                        .put("drained", remains.drained())
-                        .put("remaining", remains.remaining())
-                        .put("session_ended", remains.sessionEnded())
-                        .put("reason", remains.reason())
-                        .put("directory", remains.directory().toString()))
-                .toList();
+    private static DrainResponse.Backlog backlog(@Nullable String bridge, @Nullable String queue, Progress progress) {
+        return new DrainResponse.Backlog(
+                bridge,
+                queue,
+                progress.drained(),
+                progress.remaining(),
+                progress.sessionEnded(),
+                progress.reason(),
+                progress.directory().toString());
     }
 }

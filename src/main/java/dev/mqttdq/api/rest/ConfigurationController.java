@@ -17,12 +17,15 @@ import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.reload.ConfigurationWriter;
 import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.response.ApiError;
 import dev.mqttdq.store.engine.OrphanQueue;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +46,8 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.context.request.RequestAttributes;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.server.ResponseStatusException;
-import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import tools.jackson.databind.annotation.JsonNaming;
 
 /**
  * Reads and replaces the configuration of this instance. With the entity tag in {@code If-Match}, a write cannot overwrite a concurrent
@@ -52,6 +56,30 @@ import tools.jackson.databind.node.ObjectNode;
 @RestController
 @RequestMapping(PluginApi.BASE)
 class ConfigurationController {
+
+    @JsonNaming(SnakeCaseStrategy.class)
+    record ChangeResult(
+            long generation,
+            boolean dryRun,
+            Collection<String> added,
+            Collection<String> removed,
+            Map<String, String> renamed,
+            Collection<String> disabled,
+            Collection<String> rebuilt,
+            Collection<String> reconfigured,
+            boolean queues,
+            List<String> notices) {}
+
+    record Versions(List<Version> versions) {}
+
+    record Version(int version, Instant until) {}
+
+    record Differences(int version, List<Difference> differences) {}
+
+    record Difference(
+            String key, @Nullable Object now, @Nullable Object then) {}
+
+    record QueueRoute(String queue, String filter) {}
 
     private final ConfigurationStates configurations;
     private final ConfigurationWriter writer;
@@ -99,7 +127,7 @@ class ConfigurationController {
     }
 
     @PutMapping("/config")
-    ResponseEntity<ObjectNode> replace(
+    ResponseEntity<ChangeResult> replace(
             InputStream body,
             @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
             @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch)
@@ -109,55 +137,48 @@ class ConfigurationController {
         return replace(text, dryRun, expected);
     }
 
-    private ResponseEntity<ObjectNode> replace(String text, boolean dryRun, Optional<String> expected) {
+    private ResponseEntity<ChangeResult> replace(String text, boolean dryRun, Optional<String> expected) {
         List<BridgeSnapshot> before = operations.bridges();
         ConfigurationWriter.Change change = dryRun ? writer.preview(text, expected) : writer.write(text, expected);
         ConfigurationDiff diff = change.diff();
         RequestContextHolder.currentRequestAttributes()
                 .setAttribute(AuditLog.WHAT, "(" + diff + ")", RequestAttributes.SCOPE_REQUEST);
-        return PluginApi.json(PluginApi.object()
-                .put("generation", change.generation())
-                .put("dry_run", dryRun)
-                .putPOJO("added", diff.bridges(Kind.ADDED))
-                .putPOJO("removed", diff.bridges(Kind.REMOVED))
-                .putPOJO("renamed", change.renamed())
-                .putPOJO("disabled", diff.bridges(Kind.DISABLED))
-                .putPOJO("rebuilt", diff.bridges(Kind.REBUILD))
-                .putPOJO("reconfigured", diff.bridges(Kind.SENDING_ONLY))
-                .put("queues", diff.queues())
-                .putPOJO(
-                        "notices",
-                        Stream.concat(
-                                        messagesOf(before, change),
-                                        change.notices().stream().map(Notice::text))
-                                .toList()));
+        return PluginApi.json(new ChangeResult(
+                change.generation(),
+                dryRun,
+                diff.bridges(Kind.ADDED),
+                diff.bridges(Kind.REMOVED),
+                change.renamed(),
+                diff.bridges(Kind.DISABLED),
+                diff.bridges(Kind.REBUILD),
+                diff.bridges(Kind.SENDING_ONLY),
+                diff.queues(),
+                Stream.concat(
+                                messagesOf(before, change),
+                                change.notices().stream().map(Notice::text))
+                        .toList()));
     }
 
     /** The saved versions of the file, newest first. */
     @GetMapping("/config/versions")
-    ResponseEntity<ObjectNode> versions() {
-        List<ObjectNode> versions = new ArrayList<>();
-        writer.versions()
-                .forEach((number, until) -> versions.add(
-                        0, PluginApi.object().put("version", number).put("until", until.toString())));
-        return PluginApi.json(PluginApi.object().putPOJO("versions", versions));
+    ResponseEntity<Versions> versions() {
+        List<Version> versions = new ArrayList<>();
+        writer.versions().forEach((number, until) -> versions.add(0, new Version(number, until)));
+        return PluginApi.json(new Versions(versions));
     }
 
     /** The values that restoring this version would change. */
     @GetMapping("/config/versions/{version}")
-    ResponseEntity<ObjectNode> version(@PathVariable int version) {
-        List<ObjectNode> differences = new ArrayList<>();
+    ResponseEntity<Differences> version(@PathVariable int version) {
+        List<Difference> differences = new ArrayList<>();
         writer.differences(text(version))
-                .forEach((key, values) -> differences.add(PluginApi.object()
-                        .put("key", key)
-                        .putPOJO("now", values.get(0))
-                        .putPOJO("then", values.get(1))));
-        return PluginApi.json(PluginApi.object().put("version", version).putPOJO("differences", differences));
+                .forEach((key, values) -> differences.add(new Difference(key, values.get(0), values.get(1))));
+        return PluginApi.json(new Differences(version, differences));
     }
 
     /** Restores a saved version, as {@link #replace} does with a text. */
     @PostMapping("/config/versions/{version}")
-    ResponseEntity<ObjectNode> goBack(
+    ResponseEntity<ChangeResult> goBack(
             @PathVariable int version,
             @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
             @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch) {
@@ -213,9 +234,8 @@ class ConfigurationController {
                     .map(queue -> queue.definition().settings())
                     .filter(queue -> sources.contains(queue.sourceName())
                             && queue.topicFilter().matches(topic))
-                    .forEach(queue -> routes.add(PluginApi.object()
-                            .put("queue", queue.name())
-                            .put("filter", queue.topicFilter().value())));
+                    .forEach(queue -> routes.add(
+                            new QueueRoute(queue.name(), queue.topicFilter().value())));
             return PluginApi.json(routes);
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
@@ -223,12 +243,12 @@ class ConfigurationController {
     }
 
     @ExceptionHandler
-    ResponseEntity<ObjectNode> conflict(ConfigurationWriter.ConflictException conflict) {
+    ResponseEntity<ApiError> conflict(ConfigurationWriter.ConflictException conflict) {
         return ApiErrors.answer(HttpStatus.PRECONDITION_FAILED, conflict.getMessage());
     }
 
     @ExceptionHandler
-    ResponseEntity<ObjectNode> notWritable(ConfigurationWriter.NotWritableException notWritable) {
+    ResponseEntity<ApiError> notWritable(ConfigurationWriter.NotWritableException notWritable) {
         return ApiErrors.answer(HttpStatus.CONFLICT, notWritable.getMessage());
     }
 

@@ -41,7 +41,6 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
-import tools.jackson.databind.node.ObjectNode;
 
 /** Tests connections to remotes, including unsaved ones, and traces test messages through bridges. */
 @RestController
@@ -53,6 +52,8 @@ class ConnectionTestController {
 
     /** The timeout for a message to reach the disk, and from there the remote. */
     private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+    record TestResult(boolean ok, List<Step> steps) {}
 
     private final ConfigurationStates configurations;
     private final ConfigurationWriter writer;
@@ -84,7 +85,7 @@ class ConnectionTestController {
      * @param topic the topic of a small test message; by default none is published
      */
     @PostMapping("/remotes/{remote}/test")
-    ResponseEntity<ObjectNode> test(
+    ResponseEntity<TestResult> test(
             @PathVariable String remote, @RequestParam(required = false) @Nullable String topic, InputStream body)
             throws IOException {
         String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
@@ -148,7 +149,7 @@ class ConnectionTestController {
      * @param topic a topic that the bridge forwards
      */
     @PostMapping("/bridges/{bridge}/test")
-    ResponseEntity<ObjectNode> send(@PathVariable String bridge, @RequestParam String topic) {
+    ResponseEntity<TestResult> send(@PathVariable String bridge, @RequestParam String topic) {
         Configuration configuration = configurations.current().configuration();
         BridgeSettings settings = configuration.bridges().get(bridge);
         if (settings == null) {
@@ -246,16 +247,14 @@ class ConnectionTestController {
         return ConnectionSettings.ofPublisher(broker, version, clientIdPrefix + "test", Duration.ofMinutes(1));
     }
 
-    private ResponseEntity<ObjectNode> inTurn(Supplier<List<Step>> trial) {
+    private ResponseEntity<TestResult> inTurn(Supplier<List<Step>> trial) {
         if (!running.tryAcquire()) {
             throw new ResponseStatusException(
                     HttpStatus.SERVICE_UNAVAILABLE, "Too many concurrent connection tests; retry shortly");
         }
         try {
             List<Step> steps = trial.get();
-            return PluginApi.json(PluginApi.object()
-                    .put("ok", steps.stream().allMatch(Step::ok))
-                    .putPOJO("steps", steps));
+            return PluginApi.json(new TestResult(steps.stream().allMatch(Step::ok), steps));
         } finally {
             running.release();
         }

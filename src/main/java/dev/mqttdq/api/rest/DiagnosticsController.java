@@ -89,7 +89,7 @@ class DiagnosticsController {
             add(
                     zip,
                     "status.json",
-                    () -> json(BridgesController.overview(views.current(), state, bridges.orphans(), Paging.ALL)));
+                    () -> json(Overview.of(views.current(), state, bridges.orphans(), Paging.ALL, false)));
             add(
                     zip,
                     "queues.json",

@@ -10,7 +10,6 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
 import org.springframework.util.DigestUtils;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Conditional responses for clients that poll frequently. The entity tag stays the same for up to ten seconds if only time-dependent fields
@@ -31,7 +30,7 @@ class EtagResponses {
         this.nanoTime = nanoTime;
     }
 
-    ResponseEntity<byte[]> answer(ObjectNode body) {
+    ResponseEntity<byte[]> answer(Record body) {
         String json = JsonMapper.shared().writeValueAsString(body);
         byte[] lasting = PASSING.matcher(json).replaceAll("").getBytes(StandardCharsets.UTF_8);
         String tag = DigestUtils.md5DigestAsHex(lasting) + "-" + nanoTime.getAsLong() / SAME_NANOS;

@@ -6,12 +6,15 @@ import dev.mqttdq.fleet.FleetView;
 import dev.mqttdq.fleet.Report;
 import dev.mqttdq.fleet.Site;
 import dev.mqttdq.fleet.SiteOrder;
+import dev.mqttdq.response.FleetResponse;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,7 +26,6 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
-import tools.jackson.databind.node.ObjectNode;
 
 /** The monitored sites, worst first. Every instance of a cluster knows all of them. */
 @RestController
@@ -36,7 +38,7 @@ class FleetController {
     }
 
     @GetMapping(PluginApi.BASE + "/fleet")
-    ResponseEntity<ObjectNode> sites(
+    ResponseEntity<FleetResponse> sites(
             @RequestParam(required = false) @Nullable List<String> status,
             @RequestParam(defaultValue = "") String search,
             @RequestParam(defaultValue = "") String sort,
@@ -62,10 +64,7 @@ class FleetController {
                         site -> wanted.contains(view.status(site).label()) && matches(site, text))
                 .toList();
 
-        ObjectNode json = PluginApi.object()
-                .put("time", Instant.now().truncatedTo(ChronoUnit.SECONDS).toString())
-                .put("problem", view.problem());
-        ObjectNode counts = json.putObject("counts");
+        Map<String, Long> counts = new LinkedHashMap<>();
         for (Site.Status one : Site.Status.values()) {
             counts.put(
                     one.label(),
@@ -73,15 +72,20 @@ class FleetController {
                             .filter(site -> view.status(site) == one)
                             .count());
         }
-        ObjectNode skipped = json.putObject("skipped");
+        Map<String, Long> skipped = new LinkedHashMap<>();
         view.skipped().forEach((reason, count) -> skipped.put(reason.label(), count));
-        json.put("last_skipped", view.lastSkipped()).put("matching", matching.size());
-        json.putArray("sites")
-                .addAll(matching.stream()
-                        .limit(limit == null ? matching.size() : limit)
-                        .map(site -> json(site, view))
-                        .toList());
-        return PluginApi.json(json);
+        List<FleetResponse.SiteRow> rows = matching.stream()
+                .limit(limit == null ? matching.size() : limit)
+                .map(site -> row(site, view))
+                .toList();
+        return PluginApi.json(new FleetResponse(
+                Instant.now().truncatedTo(ChronoUnit.SECONDS),
+                view.problem(),
+                counts,
+                skipped,
+                view.lastSkipped(),
+                matching.size(),
+                rows));
     }
 
     /** The name is in the query, because it can contain slashes. */
@@ -120,29 +124,23 @@ class FleetController {
                 || (report != null && report.version().toLowerCase(Locale.ROOT).contains(text));
     }
 
-    /** Without a report, the metrics are null and not 0. */
-    private static ObjectNode json(Site site, FleetView view) {
+    private static FleetResponse.SiteRow row(Site site, FleetView view) {
         Report report = site.report();
         Instant contact = site.lastContact();
-        Instant expiry = site.instance().certificateExpiry();
-        return PluginApi.object()
-                .put("name", site.name())
-                .put("status", view.status(site).label())
-                .put(
-                        "last_contact",
-                        contact == null
-                                ? null
-                                : contact.truncatedTo(ChronoUnit.SECONDS).toString())
-                .put("version", report == null ? null : report.version())
-                .put("waiting", report == null ? null : site.sum(Report.Bridge::waiting))
-                .put("oldest_age_ms", report == null ? null : site.oldestAgeMs())
-                .put("drop", report == null ? null : site.sum(Report.Bridge::drop))
-                .put("dead_letters", report == null ? null : site.sum(Report.Bridge::deadLetters))
-                .put("config_hash", site.instance().configHash())
-                .put("free_bytes", site.instance().freeBytes())
-                .put("low_disk", site.hasLowDisk())
-                .put("certificate_expiry", expiry == null ? null : expiry.toString())
-                .put("reason", site.reason())
-                .putPOJO("bridges", site.bridges());
+        return new FleetResponse.SiteRow(
+                site.name(),
+                view.status(site).label(),
+                contact == null ? null : contact.truncatedTo(ChronoUnit.SECONDS),
+                report == null ? null : report.version(),
+                report == null ? null : site.sum(Report.Bridge::waiting),
+                report == null ? null : site.oldestAgeMs(),
+                report == null ? null : site.sum(Report.Bridge::drop),
+                report == null ? null : site.sum(Report.Bridge::deadLetters),
+                site.instance().configHash(),
+                site.instance().freeBytes(),
+                site.hasLowDisk(),
+                site.instance().certificateExpiry(),
+                site.reason(),
+                site.bridges());
     }
 }

@@ -1,8 +1,8 @@
 package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.PluginApi;
-import dev.mqttdq.listener.ListenerView;
 import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.response.ListenerView;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;

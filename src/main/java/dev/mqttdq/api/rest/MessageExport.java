@@ -1,6 +1,8 @@
 package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.security.AuditLog;
+import dev.mqttdq.response.MessagePage;
+import dev.mqttdq.response.MessageView;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -12,7 +14,6 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.stereotype.Component;
 import org.springframework.web.server.ResponseStatusException;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Streams stored messages as newline-delimited JSON, holding one page in memory per export. */
@@ -30,7 +31,7 @@ final class MessageExport {
 
     /** Pages in the format of {@code GET …/messages}. */
     interface Pages {
-        JsonNode read(@Nullable String cursor);
+        MessagePage read(@Nullable String cursor);
     }
 
     void stream(String fileName, Pages pages, HttpServletRequest request, HttpServletResponse response)
@@ -41,7 +42,7 @@ final class MessageExport {
         }
         try {
             // Read before committing the response, so that an invalid request gets a normal error.
-            JsonNode page = pages.read(null);
+            MessagePage page = pages.read(null);
             // Before the first byte, so that an aborted export is recorded too.
             if (!MessageJson.isRedactedFor(request)) {
                 audit.note(request);
@@ -51,8 +52,8 @@ final class MessageExport {
                     HttpHeaders.CONTENT_DISPOSITION,
                     ContentDisposition.attachment().filename(fileName).build().toString());
             write(page, response.getOutputStream());
-            while (page.hasNonNull("cursor")) {
-                page = next(fileName, pages, page.path("cursor").asString());
+            while (page.cursor() != null) {
+                page = next(fileName, pages, page.cursor());
                 write(page, response.getOutputStream());
             }
         } finally {
@@ -60,15 +61,15 @@ final class MessageExport {
         }
     }
 
-    private static void write(JsonNode page, OutputStream out) throws IOException {
-        for (JsonNode message : page.path("messages")) {
+    private static void write(MessagePage page, OutputStream out) throws IOException {
+        for (MessageView message : page.messages()) {
             out.write(JsonMapper.shared().writeValueAsBytes(message));
             out.write('\n');
         }
         out.flush();
     }
 
-    private static JsonNode next(String fileName, Pages pages, String cursor) {
+    private static MessagePage next(String fileName, Pages pages, String cursor) {
         try {
             return pages.read(cursor);
         } catch (RuntimeException e) {

@@ -1,63 +1,91 @@
 package dev.mqttdq.api.rest;
 
-import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.SecurityConfiguration;
+import dev.mqttdq.egress.deadletter.DeadLetter;
+import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.replay.DeliveredMessages;
+import dev.mqttdq.response.MessageView;
+import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.catalog.MessageClock;
 import jakarta.servlet.http.HttpServletRequest;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /** The JSON form of a message, as the caller's payload rights allow. */
-final class MessageJson {
-
-    private MessageJson() {}
+record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redacted) {
 
     static boolean isRedactedFor(HttpServletRequest request) {
         return SecurityConfiguration.isViewer(request) && !request.isUserInRole(SecurityConfiguration.PAYLOADS);
     }
 
-    static ObjectNode of(BridgeMessage message, MessageClock clock, int maxPayloadBytes, boolean redacted) {
-        ObjectNode json = PluginApi.object()
-                .put("topic", message.topic())
-                .put("time", clock.toWallTime(message.arrivedAtMillis()).toString())
-                .put("size", message.payload().length)
-                .put("qos", message.qos().value())
-                .put("retain", message.retain())
-                .set("properties", properties(message.properties(), redacted));
-        payload(json, message.payload(), redacted ? 0 : maxPayloadBytes);
-        return redacted ? json.put("redacted", true) : json;
+    MessageView stored(Found found, boolean dead) {
+        BridgeMessage message = found.stored().message();
+        DeadLetter letter = dead ? DeadLetters.letter(found.stored()) : null;
+        return view(found.place().toString(), message, message.payload().length, letter, null);
     }
 
-    /** The properties that are present. User properties and correlation data are application data, like the payload. */
-    private static ObjectNode properties(MessageProperties properties, boolean redacted) {
-        ObjectNode json = PluginApi.object()
-                .put("message_expiry_interval", properties.messageExpiry())
-                .put("content_type", properties.contentType())
-                .put("response_topic", properties.responseTopic())
-                .put("correlation_data", redacted ? null : properties.correlationData())
-                .removeIf(JsonNode::isNull);
-        if (!redacted && !properties.userProperties().isEmpty()) {
-            json.putPOJO("user_properties", properties.userProperties());
-        }
-        return json;
+    MessageView kept(DeliveredMessages.Entry entry) {
+        BridgeMessage message = entry.message();
+        return view(
+                "0-" + entry.offset(),
+                message,
+                message.payload().length,
+                null,
+                clock.toWallTime(entry.deliveredAtMillis()));
     }
 
-    /** Adds the payload as text if it is text, otherwise in Base64. A long payload is truncated. */
-    private static void payload(ObjectNode json, byte[] payload, int most) {
-        byte[] shown = payload.length <= most ? payload : Arrays.copyOf(payload, most);
-        String text = text(shown, shown.length < payload.length);
-        json.put("payload", text == null ? Base64.getEncoder().encodeToString(shown) : text)
-                .put("encoding", text == null ? "base64" : "text")
-                .put("truncated", shown.length < payload.length);
+    /** @param size of the original payload, of which a tail keeps only the start */
+    MessageView tailed(BridgeMessage message, int size) {
+        return view(null, message, size, null, null);
+    }
+
+    private MessageView view(
+            @Nullable String id,
+            BridgeMessage message,
+            int size,
+            @Nullable DeadLetter letter,
+            @Nullable Instant deliveredAt) {
+        int limit = redacted ? 0 : maxPayloadBytes;
+        boolean truncated = message.payload().length > limit;
+        byte[] shown = truncated ? Arrays.copyOf(message.payload(), limit) : message.payload();
+        String text = text(shown, truncated);
+        return new MessageView(
+                id,
+                message.topic(),
+                clock.toWallTime(message.arrivedAtMillis()),
+                size,
+                message.qos().value(),
+                message.retain(),
+                properties(message.properties()),
+                text == null ? Base64.getEncoder().encodeToString(shown) : text,
+                text == null ? "base64" : "text",
+                truncated,
+                redacted,
+                letter == null ? null : letter.reason().label(),
+                letter == null ? null : letter.detail(),
+                letter == null ? null : letter.attempts(),
+                letter == null ? null : clock.toWallTime(letter.givenUpAtMillis()),
+                deliveredAt);
+    }
+
+    /** User properties and correlation data are application data, like the payload. */
+    private MessageView.Properties properties(MessageProperties properties) {
+        byte[] correlation = properties.correlationData();
+        return new MessageView.Properties(
+                properties.messageExpiry(),
+                properties.contentType(),
+                properties.responseTopic(),
+                redacted || correlation == null ? null : Base64.getEncoder().encodeToString(correlation),
+                redacted ? List.of() : properties.userProperties());
     }
 
     /**

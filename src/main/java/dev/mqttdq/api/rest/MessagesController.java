@@ -2,12 +2,14 @@ package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.bridge.BridgeOperations;
-import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.response.Deleted;
+import dev.mqttdq.response.MessagePage;
+import dev.mqttdq.response.Resent;
+import dev.mqttdq.response.Responses;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StoredMessages.Page;
@@ -19,6 +21,7 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -35,7 +38,6 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The queued messages and dead letters of a bridge or message queue on this instance. Browsing changes nothing; each request reads and
@@ -58,7 +60,9 @@ abstract class MessagesController {
         MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
             return routing.isHere(name, request)
                     ? super.pages(name, state, topic, request)
-                    : cursor -> routing.read(name, "/bridges/" + pagePath(name, state, topic, cursor), request);
+                    : cursor -> Responses.read(
+                            routing.read(name, "/bridges/" + pagePath(name, state, topic, cursor), request),
+                            MessagePage.class);
         }
     }
 
@@ -77,13 +81,15 @@ abstract class MessagesController {
         MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
             return routing.isHere(name, request)
                     ? super.pages(name, state, topic, request)
-                    : cursor -> routing.read(name, "/queue/" + pagePath(name, state, topic, cursor), request);
+                    : cursor -> Responses.read(
+                            routing.read(name, "/queue/" + pagePath(name, state, topic, cursor), request),
+                            MessagePage.class);
         }
     }
 
     private static final Logger log = LoggerFactory.getLogger(MessagesController.class);
     private static final String DEAD = "dead";
-    private static final int MOST = 1_000;
+    private static final int MAX_PAGE_SIZE = 1_000;
     private static final int SHOWN_BYTES = 4 << 10;
 
     private final Function<String, QueueContents> kept;
@@ -111,15 +117,18 @@ abstract class MessagesController {
     /** Bound to one store, so that a rebuild aborts the export instead of continuing with a meaningless cursor. */
     MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
         StoredMessages messages = messages(name, state);
-        return cursor ->
-                json(messages.find(matching(topic), MOST, cursor == null ? null : place(cursor)), state, true, request);
+        return cursor -> json(
+                messages.find(matching(topic), MAX_PAGE_SIZE, cursor == null ? null : place(cursor)),
+                state,
+                true,
+                request);
     }
 
     private static String pagePath(String name, String state, String topic, @Nullable String cursor) {
         return "%s/messages?payload=full&limit=%d&state=%s&topic=%s%s"
                 .formatted(
                         encode(name),
-                        MOST,
+                        MAX_PAGE_SIZE,
                         encode(state),
                         encode(topic),
                         cursor == null ? "" : "&cursor=" + encode(cursor));
@@ -130,7 +139,7 @@ abstract class MessagesController {
     }
 
     @GetMapping
-    ResponseEntity<ObjectNode> list(
+    ResponseEntity<MessagePage> list(
             @PathVariable String name,
             @RequestParam(defaultValue = "waiting") String state,
             @RequestParam(defaultValue = "#") String topic,
@@ -139,54 +148,54 @@ abstract class MessagesController {
             @RequestParam(defaultValue = "start") String payload,
             HttpServletRequest request) {
         Page page = messages(name, state)
-                .find(matching(topic), Math.max(1, Math.min(limit, MOST)), cursor == null ? null : place(cursor));
+                .find(
+                        matching(topic),
+                        Math.max(1, Math.min(limit, MAX_PAGE_SIZE)),
+                        cursor == null ? null : place(cursor));
         return PluginApi.json(json(page, state, payload.equals("full"), request));
     }
 
-    private ObjectNode json(Page page, String state, boolean fullPayload, HttpServletRequest request) {
-        boolean hidden = MessageJson.isRedactedFor(request);
-        int most = fullPayload ? Integer.MAX_VALUE : SHOWN_BYTES;
-        ObjectNode json = PluginApi.object();
-        json.putArray("messages")
-                .addAll(page.found().stream()
-                        .map(one -> json(one, state.equals(DEAD), most, hidden))
-                        .toList());
-        return json.put("cursor", page.next() == null ? null : page.next().toString());
+    private MessagePage json(Page page, String state, boolean fullPayload, HttpServletRequest request) {
+        MessageJson json = new MessageJson(
+                clock, fullPayload ? Integer.MAX_VALUE : SHOWN_BYTES, MessageJson.isRedactedFor(request));
+        return new MessagePage(
+                page.found().stream()
+                        .map(one -> json.stored(one, state.equals(DEAD)))
+                        .toList(),
+                Objects.toString(page.next(), null));
     }
 
     /** Adds dead letters to the end of the queue again. */
     @PostMapping("/resend")
-    ResponseEntity<ObjectNode> resend(
+    ResponseEntity<Resent> resend(
             @PathVariable String name,
             @RequestParam(required = false) @Nullable List<String> id,
             @RequestParam(required = false) @Nullable String topic) {
         QueueContents messages = kept.apply(name);
-        ObjectNode done = forAll("resent", messages.deadLetters().messages(), id, topic, messages::resend);
-        log.info("{}: {} dead letters resent by an operator", name, done.get("resent"));
-        return PluginApi.json(done);
+        int count = forAll(messages.deadLetters().messages(), id, topic, messages::resend);
+        log.info("{}: {} dead letters resent by an operator", name, count);
+        return PluginApi.json(new Resent(count));
     }
 
     /** Deletes messages that are not in flight. */
     @DeleteMapping
-    ResponseEntity<ObjectNode> delete(
+    ResponseEntity<Deleted> delete(
             @PathVariable String name,
             @RequestParam(defaultValue = "waiting") String state,
             @RequestParam(required = false) @Nullable List<String> id,
             @RequestParam(required = false) @Nullable String topic) {
         StoredMessages messages = messages(name, state);
-        ObjectNode done = forAll(
-                "deleted",
+        int count = forAll(
                 messages,
                 id,
                 topic,
                 found -> messages.delete(found.stream().map(Found::place).toList()));
-        log.warn("{}: {} messages ({}) deleted by an operator", name, done.get("deleted"), state);
-        return PluginApi.json(done);
+        log.warn("{}: {} messages ({}) deleted by an operator", name, count, state);
+        return PluginApi.json(new Deleted(count));
     }
 
     /** Applies an action, in batches, to the messages with these IDs or to all that match a topic filter. */
-    private static ObjectNode forAll(
-            String done,
+    private static int forAll(
             StoredMessages messages,
             @Nullable List<String> ids,
             @Nullable String topic,
@@ -204,16 +213,16 @@ abstract class MessagesController {
                         .filter(found -> found.place().equals(place))
                         .toList());
             }
-            return PluginApi.object().put(done, count);
+            return count;
         }
         Page page;
         Place next = null;
         do {
-            page = messages.find(matching(topic), MOST, next);
+            page = messages.find(matching(topic), MAX_PAGE_SIZE, next);
             count += action.applyAsInt(page.found());
             next = page.next();
         } while (next != null);
-        return PluginApi.object().put(done, count);
+        return count;
     }
 
     private StoredMessages messages(String name, String state) {
@@ -240,21 +249,5 @@ abstract class MessagesController {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "'" + text + "' is not a valid message ID");
         }
         return place;
-    }
-
-    private ObjectNode json(Found found, boolean dead, int most, boolean redacted) {
-        ObjectNode json = PluginApi.object()
-                .put("id", found.place().toString())
-                .setAll(MessageJson.of(found.stored().message(), clock, most, redacted));
-        if (dead) {
-            DeadLetter letter = DeadLetters.letter(found.stored());
-            json.put("reason", letter.reason().label())
-                    .put("detail", letter.detail())
-                    .put("attempts", letter.attempts())
-                    .put(
-                            "given_up_at",
-                            clock.toWallTime(letter.givenUpAtMillis()).toString());
-        }
-        return json;
     }
 }

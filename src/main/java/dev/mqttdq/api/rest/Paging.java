@@ -1,6 +1,7 @@
 package dev.mqttdq.api.rest;
 
-import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.response.FailedNode;
+import dev.mqttdq.response.PageMeta;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
@@ -8,7 +9,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The requested page of bridges or queues. A cursor is the last name returned, so items that are added or removed between two requests do
@@ -53,25 +53,27 @@ public record Paging(int limit, String after) {
         }
     }
 
+    /** @param cursor null on the last page */
+    record Page<T>(List<T> items, @Nullable String cursor) {
+
+        PageMeta meta(List<FailedNode> failed) {
+            return new PageMeta(cursor != null, cursor, failed);
+        }
+    }
+
     /**
-     * Adds this page and the cursor of the next one to a response.
-     *
      * @param all sorted by name
      * @param more whether further items exist beyond these
      */
-    <T> ObjectNode put(
-            ObjectNode answer, String field, List<T> all, Function<T, String> name, Function<T, ?> json, boolean more) {
+    <T> Page<T> select(List<T> all, Function<T, String> name, boolean more) {
         List<T> following =
                 all.stream().filter(one -> name.apply(one).compareTo(after) > 0).toList();
         List<T> part = following.stream().limit(limit).toList();
-        boolean hasNext = more || following.size() > limit;
-        ObjectNode meta = PluginApi.object().put("hasnext", hasNext);
-        if (hasNext) {
-            String last = MARK + name.apply(part.get(part.size() - 1));
-            meta.put(
-                    "cursor",
-                    Base64.getUrlEncoder().withoutPadding().encodeToString(last.getBytes(StandardCharsets.UTF_8)));
+        if (!more && following.size() <= limit) {
+            return new Page<>(part, null);
         }
-        return answer.putPOJO(field, part.stream().map(json).toList()).set("meta", meta);
+        String last = MARK + name.apply(part.get(part.size() - 1));
+        return new Page<>(
+                part, Base64.getUrlEncoder().withoutPadding().encodeToString(last.getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -13,6 +13,8 @@ import dev.mqttdq.cluster.view.ClusterViews;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.NodeCodec;
 import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.response.ClusterStatus;
+import dev.mqttdq.response.StatusResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.springframework.http.HttpHeaders;
@@ -21,6 +23,8 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import tools.jackson.databind.annotation.JsonNaming;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -49,6 +53,23 @@ class PluginApiController {
     private static final List<String> BUFFER_FIELDS = List.of("index", "status", "buffered");
     private static final List<String> CONNECTOR_FIELDS = List.of("index", "status", "backlog", "inflight");
 
+    @JsonNaming(SnakeCaseStrategy.class)
+    record Stats(ClusterStatus cluster, long uptimeSeconds, Summary summary, List<ObjectNode> bridges) {}
+
+    record BridgeStats(ClusterStatus cluster, ObjectNode bridge) {}
+
+    @JsonNaming(SnakeCaseStrategy.class)
+    record Summary(
+            int bridgeCount,
+            long runningBridgeCount,
+            long buffered,
+            long backlog,
+            long inflight,
+            long enqueue,
+            long dequeue,
+            long publish,
+            long drop) {}
+
     private final ClusterViews views;
     private final ConfigurationStates configurations;
     private final LocalNode node;
@@ -60,42 +81,37 @@ class PluginApiController {
     }
 
     @GetMapping("/stats")
-    ResponseEntity<ObjectNode> stats() {
+    ResponseEntity<Stats> stats() {
         ClusterView view = views.current();
         List<BridgeSnapshot> bridges = view.bridges();
-        return PluginApi.json(PluginApi.object()
-                .set("cluster", PluginApi.cluster(view))
-                .put("uptime_seconds", view.uptimeSeconds())
-                .set("summary", summary(bridges))
-                .putPOJO(
-                        "bridges",
-                        bridges.stream().map(PluginApiController::stats).toList()));
+        return PluginApi.json(new Stats(
+                PluginApi.cluster(view),
+                view.uptimeSeconds(),
+                summary(bridges),
+                bridges.stream().map(PluginApiController::stats).toList()));
     }
 
     @GetMapping("/stats/{bridge}")
-    ResponseEntity<ObjectNode> bridgeStats(@PathVariable String bridge) {
+    ResponseEntity<BridgeStats> bridgeStats(@PathVariable String bridge) {
         ClusterView view = views.current();
         BridgeSnapshot found = view.bridge(bridge).orElseThrow(() -> new UnknownBridgeException(bridge));
-        return PluginApi.json(
-                PluginApi.object().set("cluster", PluginApi.cluster(view)).set("bridge", stats(found)));
+        return PluginApi.json(new BridgeStats(PluginApi.cluster(view), stats(found)));
     }
 
-    private static ObjectNode summary(List<BridgeSnapshot> bridges) {
+    private static Summary summary(List<BridgeSnapshot> bridges) {
         BridgeSnapshot all = bridges.stream().reduce(BridgeSnapshot.missing(""), BridgeSnapshot::plus);
-        return PluginApi.object()
-                .put("bridge_count", bridges.size())
-                .put(
-                        "running_bridge_count",
-                        bridges.stream()
-                                .filter(bridge -> bridge.runtimeState() == RuntimeState.RUNNING)
-                                .count())
-                .put("buffered", all.buffered())
-                .put("backlog", all.backlog())
-                .put("inflight", all.inflight())
-                .put("enqueue", all.counts().enqueue())
-                .put("dequeue", all.counts().dequeue())
-                .put("publish", all.counts().publish())
-                .put("drop", all.counts().drop());
+        return new Summary(
+                bridges.size(),
+                bridges.stream()
+                        .filter(bridge -> bridge.runtimeState() == RuntimeState.RUNNING)
+                        .count(),
+                all.buffered(),
+                all.backlog(),
+                all.inflight(),
+                all.counts().enqueue(),
+                all.counts().dequeue(),
+                all.counts().publish(),
+                all.counts().drop());
     }
 
     private static ObjectNode stats(BridgeSnapshot bridge) {
@@ -116,7 +132,7 @@ class PluginApiController {
 
     /** The overall status: {@code ok} if every node responded and every bridge is ok or disabled, otherwise {@code degraded}. */
     @GetMapping("/status")
-    ResponseEntity<ObjectNode> status() {
+    ResponseEntity<StatusResponse> status() {
         ClusterView view = views.current();
         ConfigurationState configuration = configurations.current();
         List<BridgeStatus> bridges =
@@ -124,18 +140,15 @@ class PluginApiController {
         boolean ok = view.complete()
                 && view.engineProblems().isEmpty()
                 && List.of(BridgeStatus.OK, BridgeStatus.DISABLED).containsAll(bridges);
-        ObjectNode status = PluginApi.object()
-                .put("plugin", PluginApi.PLUGIN)
-                .set("cluster", PluginApi.cluster(view))
-                .put("status", ok ? "ok" : "degraded")
-                .put("bridge_count", bridges.size());
-        if (configuration.isRejected()) {
-            status.put("config", "rejected").putPOJO("config_problems", PluginApi.problems(configuration.lastReload()));
-        }
-        if (!configuration.warnings().isEmpty()) {
-            status.putPOJO("config_warnings", configuration.warnings());
-        }
-        return PluginApi.json(status);
+        boolean rejected = configuration.isRejected();
+        return PluginApi.json(new StatusResponse(
+                PluginApi.PLUGIN,
+                PluginApi.cluster(view),
+                ok ? "ok" : "degraded",
+                bridges.size(),
+                rejected ? "rejected" : null,
+                rejected ? PluginApi.problems(configuration.lastReload()) : List.of(),
+                configuration.warnings()));
     }
 
     @GetMapping("/metrics")

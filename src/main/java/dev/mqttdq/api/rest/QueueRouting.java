@@ -1,7 +1,6 @@
 package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.PluginApi;
-import dev.mqttdq.cluster.view.ClusterView.FailedNode;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.QueueNode;
 import dev.mqttdq.listener.QueueListener;
@@ -11,6 +10,9 @@ import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Instances.Request;
+import dev.mqttdq.response.FailedNode;
+import dev.mqttdq.response.QueuePage;
+import dev.mqttdq.response.Responses;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.net.URLEncoder;
@@ -37,7 +39,6 @@ import org.springframework.web.server.ResponseStatusException;
 import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /** Forwards requests about a message queue to its owner, and merges the queue lists of all instances. */
 @RestController
@@ -211,7 +212,7 @@ class QueueRouting extends OwnerRouting {
      * @param own the queues of this instance
      * @param others the same page of each peer, by address
      */
-    static ObjectNode list(
+    static QueuePage list(
             Paging page,
             List<QueueView> own,
             Function<QueueView, Map<String, Object>> json,
@@ -228,8 +229,9 @@ class QueueRouting extends OwnerRouting {
                 Answer answer = other.getValue().join();
                 JsonNode part = JSON.readTree(answer.body());
                 if (answer.status() == 200) {
-                    part.path("data").forEach(queues::add);
-                    more |= part.at("/meta/hasnext").asBoolean(false);
+                    QueuePage ofPeer = Responses.read(part, QueuePage.class);
+                    queues.addAll(ofPeer.data());
+                    more |= ofPeer.meta().hasnext();
                 } else {
                     failed.add(new FailedNode(
                             other.getKey(),
@@ -242,17 +244,8 @@ class QueueRouting extends OwnerRouting {
         // During a takeover several instances list a queue; only its owner names a node.
         Map<String, JsonNode> byName = new TreeMap<>();
         queues.forEach(queue -> byName.merge(name(queue), queue, (first, next) -> next.has("node") ? next : first));
-        ObjectNode answer = page.put(
-                PluginApi.object(),
-                "data",
-                List.copyOf(byName.values()),
-                QueueRouting::name,
-                Function.identity(),
-                more);
-        if (!failed.isEmpty()) {
-            answer.withObject("/meta").putPOJO("failed_nodes", failed);
-        }
-        return answer;
+        Paging.Page<JsonNode> selected = page.select(List.copyOf(byName.values()), QueueRouting::name, more);
+        return new QueuePage(selected.items(), selected.meta(failed));
     }
 
     private static String name(JsonNode queue) {

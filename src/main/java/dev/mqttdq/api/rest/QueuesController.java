@@ -19,6 +19,7 @@ import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
+import dev.mqttdq.response.ApiError;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +53,6 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The message queues of all instances, at the same paths as in EMQX; {@link QueueRouting} routes each request to the queue's owner. A queue
@@ -81,6 +81,8 @@ class QueuesController {
     private static final JsonMapper JSON = JsonMapper.builder()
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .build();
+
+    record Consumers(List<?> data) {}
 
     private final MessageQueues queues;
     private final ConfigurationStates configurations;
@@ -240,8 +242,8 @@ class QueuesController {
     }
 
     @GetMapping(QUEUE + "/consumers")
-    ResponseEntity<ObjectNode> consumers(@PathVariable String name) {
-        return PluginApi.json(PluginApi.object().putPOJO("data", queues.consumers(name)));
+    ResponseEntity<Consumers> consumers(@PathVariable String name) {
+        return PluginApi.json(new Consumers(queues.consumers(name)));
     }
 
     @DeleteMapping({QUEUE, QUEUE_TOO})
@@ -307,14 +309,14 @@ class QueuesController {
     }
 
     @ExceptionHandler
-    ResponseEntity<ObjectNode> invalid(InvalidConfigurationException invalid) {
+    ResponseEntity<ApiError> invalid(InvalidConfigurationException invalid) {
         // The message also lists every problem, for clients that show nothing else.
         return ApiErrors.answer(
                 invalid, invalid.problems().stream().map(Problem::toString).collect(Collectors.joining("; ")));
     }
 
     @ExceptionHandler
-    ResponseEntity<ObjectNode> nameless(MissingServletRequestParameterException missing) {
+    ResponseEntity<ApiError> nameless(MissingServletRequestParameterException missing) {
         return ApiErrors.answer(HttpStatus.BAD_REQUEST, missing.getParameterName() + ": is required");
     }
 

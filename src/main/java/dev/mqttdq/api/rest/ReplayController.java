@@ -8,6 +8,11 @@ import dev.mqttdq.replay.DeliveredMessages;
 import dev.mqttdq.replay.ReplayProgress;
 import dev.mqttdq.replay.ReplayRange;
 import dev.mqttdq.replay.Replays;
+import dev.mqttdq.response.Deleted;
+import dev.mqttdq.response.MessagePage;
+import dev.mqttdq.response.ReplayPreview;
+import dev.mqttdq.response.ReplayStatus;
+import dev.mqttdq.response.Responses;
 import dev.mqttdq.store.StoreFutures;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.catalog.MessageClock;
@@ -36,8 +41,6 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
-import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /** The delivered messages that a bridge keeps, and their replay. With the Kafka engine, {@link BridgeRouting} forwards to the owner. */
 @RestController
@@ -57,6 +60,8 @@ class ReplayController {
             @Nullable String to,
             @Nullable String topic) {}
 
+    record NothingKept(boolean enabled) {}
+
     private final BridgeOperations bridges;
     private final BridgeRouting routing;
     private final MessageExport export;
@@ -70,14 +75,12 @@ class ReplayController {
     }
 
     @GetMapping
-    ResponseEntity<ObjectNode> status(@PathVariable String bridge) {
-        return PluginApi.json(bridges.replays(bridge)
-                .map(this::json)
-                .orElseGet(() -> PluginApi.object().put("enabled", false)));
+    ResponseEntity<Record> status(@PathVariable String bridge) {
+        return PluginApi.json(bridges.replays(bridge).<Record>map(this::json).orElse(new NothingKept(false)));
     }
 
     @PostMapping
-    ResponseEntity<ObjectNode> start(
+    ResponseEntity<ReplayStatus> start(
             @PathVariable String bridge, Query query, @RequestParam(required = false) @Nullable String cursor) {
         Replays replays = replays(bridge);
         if (query.from() == null || query.from().isEmpty()) {
@@ -92,14 +95,14 @@ class ReplayController {
     }
 
     @DeleteMapping
-    ResponseEntity<ObjectNode> cancel(@PathVariable String bridge) {
+    ResponseEntity<ReplayStatus> cancel(@PathVariable String bridge) {
         Replays replays = replays(bridge);
         replays.cancel();
         return PluginApi.json(json(replays));
     }
 
     @GetMapping("/preview")
-    ResponseEntity<ObjectNode> preview(@PathVariable String bridge, Query query) {
+    ResponseEntity<ReplayPreview> preview(@PathVariable String bridge, Query query) {
         Replays replays = replays(bridge);
         ReplayRange range = range(query);
         DeliveredMessages.Span span = span(replays, range, null);
@@ -107,13 +110,11 @@ class ReplayController {
         try {
             DeliveredMessages.Size size =
                     StoreFutures.await(replays.preview(range, span).orTimeout(PREVIEW_SECONDS, TimeUnit.SECONDS));
-            return PluginApi.json(PluginApi.object()
-                    .put("messages", size.messages())
-                    .put("bytes", size.bytes())
-                    .put(
-                            "incomplete_before",
-                            completeFrom > 0 && range.fromMillis() < completeFrom ? time(completeFrom) : null)
-                    .put("cursor", span.first() + "-" + span.end()));
+            return PluginApi.json(new ReplayPreview(
+                    size.messages(),
+                    size.bytes(),
+                    completeFrom > 0 && range.fromMillis() < completeFrom ? clock.toWallTime(completeFrom) : null,
+                    span.first() + "-" + span.end()));
         } catch (CompletionException e) {
             throw new ResponseStatusException(
                     HttpStatus.SERVICE_UNAVAILABLE,
@@ -123,7 +124,7 @@ class ReplayController {
     }
 
     @GetMapping("/messages")
-    ResponseEntity<ObjectNode> messages(
+    ResponseEntity<MessagePage> messages(
             @PathVariable String bridge,
             Query query,
             @RequestParam(required = false) @Nullable String cursor,
@@ -132,7 +133,7 @@ class ReplayController {
     }
 
     @DeleteMapping("/messages")
-    ResponseEntity<ObjectNode> delete(
+    ResponseEntity<Deleted> delete(
             @PathVariable String bridge, Query query, @RequestParam(required = false) @Nullable String cursor) {
         Replays replays = replays(bridge);
         if (Stream.of(query.from(), query.to(), query.topic()).noneMatch(StringUtils::hasLength)) {
@@ -152,7 +153,7 @@ class ReplayController {
             next = page.next();
         }
         log.warn("{}: {} kept messages deleted by an operator", bridge, deleted);
-        return PluginApi.json(PluginApi.object().put("deleted", deleted));
+        return PluginApi.json(new Deleted(deleted));
     }
 
     @GetMapping("/export")
@@ -166,7 +167,9 @@ class ReplayController {
         } else {
             String path = "/bridges/%s/replay/messages?from=%s&to=%s&topic=%s"
                     .formatted(encode(bridge), encode(query.from()), encode(query.to()), encode(query.topic()));
-            pages = cursor -> routing.read(bridge, path + (cursor == null ? "" : "&cursor=" + encode(cursor)), request);
+            pages = cursor -> Responses.read(
+                    routing.read(bridge, path + (cursor == null ? "" : "&cursor=" + encode(cursor)), request),
+                    MessagePage.class);
         }
         export.stream(bridge + "-delivered.ndjson", pages, request, response);
     }
@@ -175,19 +178,13 @@ class ReplayController {
         return text == null ? "" : URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
-    private ObjectNode page(Replays replays, ReplayRange range, @Nullable String cursor, HttpServletRequest request) {
+    private MessagePage page(Replays replays, ReplayRange range, @Nullable String cursor, HttpServletRequest request) {
         DeliveredMessages.Span span = span(replays, range, cursor);
         DeliveredMessages.Page page = StoredMessages.answer(replays.read(range, span));
-        ObjectNode json = PluginApi.object();
-        ArrayNode messages = json.putArray("messages");
-        for (DeliveredMessages.Entry entry : page.entries()) {
-            messages.addObject()
-                    .put("id", "0-" + entry.offset())
-                    .setAll(MessageJson.of(
-                            entry.message(), clock, Integer.MAX_VALUE, MessageJson.isRedactedFor(request)))
-                    .put("delivered_at", time(entry.deliveredAtMillis()));
-        }
-        return json.put("cursor", page.next() == null ? null : page.next() + "-" + span.end());
+        MessageJson json = new MessageJson(clock, Integer.MAX_VALUE, MessageJson.isRedactedFor(request));
+        return new MessagePage(
+                page.entries().stream().map(json::kept).toList(),
+                page.next() == null ? null : page.next() + "-" + span.end());
     }
 
     private static DeliveredMessages.Span span(Replays replays, ReplayRange range, @Nullable String cursor) {
@@ -234,34 +231,31 @@ class ReplayController {
         }
     }
 
-    private String time(long millis) {
-        return clock.toWallTime(millis).toString();
+    private ReplayStatus json(Replays replays) {
+        Replays.Kept kept = replays.kept();
+        ReplayProgress progress = replays.progress();
+        return new ReplayStatus(
+                true,
+                kept.messages(),
+                kept.diskBytes(),
+                kept.oldestDeliveryMillis() == 0 ? null : clock.toWallTime(kept.oldestDeliveryMillis()),
+                kept.skipped(),
+                kept.problem(),
+                progress == null ? null : json(progress));
     }
 
-    private ObjectNode json(Replays replays) {
-        Replays.Kept kept = replays.kept();
-        ObjectNode json = PluginApi.object()
-                .put("enabled", true)
-                .put("kept_messages", kept.messages())
-                .put("kept_bytes", kept.diskBytes())
-                .put("kept_since", kept.oldestDeliveryMillis() == 0 ? null : time(kept.oldestDeliveryMillis()))
-                .put("not_kept", kept.skipped())
-                .put("problem", kept.problem());
-        ReplayProgress progress = replays.progress();
-        if (progress != null) {
-            ReplayRange range = progress.range();
-            json.putObject("replay")
-                    .put("from", time(range.fromMillis()))
-                    .put("to", range.toMillis() == Long.MAX_VALUE ? null : time(range.toMillis()))
-                    .put("topic", range.topic().value())
-                    .put("state", progress.state().label())
-                    .put("messages", progress.messages())
-                    .put("bytes", progress.bytes())
-                    .put("sent", progress.sent())
-                    .put("delivered", progress.delivered())
-                    .put("reason", progress.reason());
-        }
-        return json;
+    private ReplayStatus.Replay json(ReplayProgress progress) {
+        ReplayRange range = progress.range();
+        return new ReplayStatus.Replay(
+                clock.toWallTime(range.fromMillis()),
+                range.toMillis() == Long.MAX_VALUE ? null : clock.toWallTime(range.toMillis()),
+                range.topic().value(),
+                progress.state().label(),
+                progress.messages(),
+                progress.bytes(),
+                progress.sent(),
+                progress.delivered(),
+                progress.reason());
     }
 
     private static ResponseStatusException badRequest(String reason) {

@@ -3,6 +3,7 @@ package dev.mqttdq.api.rest;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.config.NameChange;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.response.SiteNames;
 import java.util.Objects;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
@@ -10,8 +11,6 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
-import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
-import tools.jackson.databind.annotation.JsonNaming;
 
 /** Receives the operator's answer to a change of this instance's node name. */
 @RestController
@@ -20,28 +19,25 @@ class SiteController {
 
     private final ConfigurationService configurations;
 
-    @JsonNaming(SnakeCaseStrategy.class)
-    record Names(String node, String formerNode) {}
-
     SiteController(ConfigurationService configurations) {
         this.configurations = configurations;
     }
 
     @PostMapping("/renamed")
-    ResponseEntity<Names> renamed() {
+    ResponseEntity<SiteNames> renamed() {
         return answer(NameChange.Answer.RENAMED);
     }
 
     @PostMapping("/copied")
-    ResponseEntity<Names> copied() {
+    ResponseEntity<SiteNames> copied() {
         return answer(NameChange.Answer.COPIED);
     }
 
-    private ResponseEntity<Names> answer(NameChange.Answer answer) {
+    private ResponseEntity<SiteNames> answer(NameChange.Answer answer) {
         configurations.answerNameChange(answer).join().ifPresent(obstacle -> {
             throw new ResponseStatusException(HttpStatus.CONFLICT, obstacle);
         });
-        return PluginApi.json(new Names(
+        return PluginApi.json(new SiteNames(
                 configurations.current().nodeName(),
                 Objects.requireNonNull(configurations.nameChange()).formerName()));
     }

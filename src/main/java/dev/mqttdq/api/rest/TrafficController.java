@@ -7,9 +7,14 @@ import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.PeerRequests;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.response.ApiError;
+import dev.mqttdq.response.MessageView;
+import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.TailResponse;
+import dev.mqttdq.response.TopResponse;
+import dev.mqttdq.response.TopicCounts;
 import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.traffic.Tail;
-import dev.mqttdq.traffic.TopicCounts;
 import dev.mqttdq.traffic.TrafficMonitor;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.URLEncoder;
@@ -32,8 +37,6 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The traffic of a bridge: its heaviest topics, and its messages as they are delivered. With the Kafka engine, {@link BridgeRouting}
@@ -66,7 +69,7 @@ class TrafficController {
     }
 
     @GetMapping("/top")
-    ResponseEntity<ObjectNode> top(
+    ResponseEntity<TopResponse> top(
             @PathVariable String bridge,
             @RequestParam(defaultValue = "bytes") String by,
             @RequestParam(defaultValue = "20") int limit,
@@ -77,30 +80,25 @@ class TrafficController {
             case "messages" -> TopicCounts.Topic::messages;
             default -> throw badRequest("by must be bytes or messages");
         };
-        if (limit < 1 || limit > TopicCounts.MAX_TOPICS) {
-            throw badRequest("limit must be an integer from 1 to " + TopicCounts.MAX_TOPICS);
+        if (limit < 1 || limit > TrafficMonitor.MAX_TOPICS) {
+            throw badRequest("limit must be an integer from 1 to " + TrafficMonitor.MAX_TOPICS);
         }
         TopicCounts counts = monitor.top(bridge);
         PeerRequests.Responses others =
-                askPeers(local, bridge, "/top?local=true&limit=" + TopicCounts.MAX_TOPICS, request);
+                askPeers(local, bridge, "/top?local=true&limit=" + TrafficMonitor.MAX_TOPICS, request);
         for (JsonNode other : others.bodies()) {
-            counts = counts.plus(JsonMapper.shared().treeToValue(other, TopicCounts.class));
+            counts = counts.plus(Responses.read(other, TopicCounts.class));
         }
-        ObjectNode json = JsonMapper.shared().valueToTree(counts.heaviest(weight, limit));
-        return PluginApi.json(json.put(
-                        "seconds",
-                        Math.max(
-                                0,
-                                Duration.between(counts.since(), Instant.now()).toSeconds()))
-                .put(
-                        "continuous",
-                        configurations.current().configuration().traffic().countTopics())
-                .put(INSTANCE, node.instance())
-                .putPOJO("failed_nodes", others.failed()));
+        return PluginApi.json(new TopResponse(
+                counts.heaviest(weight, limit),
+                Math.max(0, Duration.between(counts.since(), Instant.now()).toSeconds()),
+                configurations.current().configuration().traffic().countTopics(),
+                node.instance(),
+                others.failed()));
     }
 
     @GetMapping("/tail")
-    ResponseEntity<ObjectNode> tail(
+    ResponseEntity<TailResponse> tail(
             @PathVariable String bridge,
             @RequestParam(defaultValue = "#") String topic,
             @RequestParam(defaultValue = "") String cursor,
@@ -119,10 +117,9 @@ class TrafficController {
         boolean redacted = !payloads || MessageJson.isRedactedFor(request);
         boolean readOnly = viewer || SecurityConfiguration.isViewer(request);
         Tail.Page page = monitor.tail(bridge, new TopicFilter(topic), previous, readOnly);
-        List<JsonNode> messages = new ArrayList<>();
-        page.entries()
-                .forEach(entry -> messages.add(MessageJson.of(entry.message(), clock, Tail.PAYLOAD_BYTES, redacted)
-                        .put("size", entry.size())));
+        MessageJson json = new MessageJson(clock, Tail.PAYLOAD_BYTES, redacted);
+        List<MessageView> messages = new ArrayList<>();
+        page.entries().forEach(entry -> messages.add(json.tailed(entry.message(), entry.size())));
         long missed = page.missed();
         boolean gap = !previous.isEmpty() && !page.resumed();
         List<String> cursors = new ArrayList<>(List.of(page.cursor()));
@@ -131,19 +128,15 @@ class TrafficController {
         String query = "/tail?local=true&payloads=%b&viewer=%b&cursor=%s&topic=%s"
                 .formatted(!redacted, readOnly, cursor, URLEncoder.encode(topic, StandardCharsets.UTF_8));
         PeerRequests.Responses others = askPeers(local, bridge, query, request);
-        for (JsonNode other : others.bodies()) {
-            other.path("messages").forEach(messages::add);
-            missed += other.path("missed").asLong();
-            gap |= other.path("gap").asBoolean();
-            cursors.add(other.path("cursor").asString());
+        for (JsonNode body : others.bodies()) {
+            TailResponse other = Responses.read(body, TailResponse.class);
+            messages.addAll(other.messages());
+            missed += other.missed();
+            gap |= other.gap();
+            cursors.add(other.cursor());
         }
-        ObjectNode json = PluginApi.object();
-        json.putArray("messages").addAll(messages);
-        return PluginApi.json(json.put("missed", missed)
-                .put("gap", gap)
-                .put("cursor", String.join(CURSOR_SEPARATOR, cursors))
-                .put(INSTANCE, node.instance())
-                .putPOJO("failed_nodes", others.failed()));
+        return PluginApi.json(new TailResponse(
+                messages, missed, gap, String.join(CURSOR_SEPARATOR, cursors), node.instance(), others.failed()));
     }
 
     /** One response from each other instance. */
@@ -166,7 +159,7 @@ class TrafficController {
     }
 
     @ExceptionHandler
-    ResponseEntity<ObjectNode> busy(TrafficMonitor.BusyException busy) {
+    ResponseEntity<ApiError> busy(TrafficMonitor.BusyException busy) {
         return ApiErrors.answer(HttpStatus.SERVICE_UNAVAILABLE, busy.getMessage());
     }
 }

@@ -1,7 +1,7 @@
 package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.PluginApi;
-import dev.mqttdq.verify.Verification;
+import dev.mqttdq.response.Verification;
 import dev.mqttdq.verify.Verifier;
 import java.time.Duration;
 import java.util.Objects;

@@ -2,9 +2,11 @@ package dev.mqttdq.cli.support;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import tools.jackson.databind.JsonNode;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Formats values for table cells. The results contain no spaces, so that columns can be split at them. */
 public final class Formats {
@@ -28,13 +30,18 @@ public final class Formats {
     }
 
     /** An age in milliseconds, where 0 means that there is no message. */
-    public static String age(JsonNode millis) {
-        return millis.asLong(0) == 0 ? NONE : duration(Duration.ofMillis(millis.asLong()));
+    public static String age(@Nullable Long millis) {
+        return millis == null || millis == 0 ? NONE : duration(Duration.ofMillis(millis));
     }
 
     /** The time that remains until a timestamp, which may be null. */
-    public static String until(JsonNode time) {
-        return time.isString() ? duration(Duration.between(Instant.now(), Instant.parse(time.asString()))) : NONE;
+    public static String until(@Nullable Instant time) {
+        return time == null ? NONE : duration(Duration.between(Instant.now(), time));
+    }
+
+    /** A table row, with an empty cell for null. */
+    public static List<String> cells(@Nullable Object... values) {
+        return Arrays.stream(values).map(value -> Objects.toString(value, "")).toList();
     }
 
     /** Based on 1024, like sizes in the configuration. */

@@ -17,7 +17,7 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Reads and prints JSON trees with the streaming API. Creating a mapper would take a third of a command's run time. */
+/** Reads and prints JSON trees. Commands print these instead of records, which would drop a newer service's fields. */
 public final class Json {
 
     private static final JsonFactory STREAMS = new JsonFactory();

@@ -1,5 +1,7 @@
 package dev.mqttdq.cli.support;
 
+import dev.mqttdq.response.FailedNode;
+import dev.mqttdq.response.MessageView;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.List;
@@ -10,7 +12,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
 
 /** The standard streams and environment variables of a command. */
 public record Terminal(InputStream in, PrintStream out, PrintStream err, Function<String, @Nullable String> variables) {
@@ -36,9 +37,8 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, Functio
     }
 
     /** Names the instances whose part of a cluster-wide result is missing. */
-    public void warnOfFailedNodes(JsonNode failed) {
-        failed.forEach(node -> err.println("warning: the result lacks node "
-                + node.path("node").asString() + ": " + node.path("reason").asString()));
+    public void warnOfFailedNodes(List<FailedNode> failed) {
+        failed.forEach(node -> err.println("warning: the result lacks node " + node.node() + ": " + node.reason()));
     }
 
     /** Replaces the characters with which untrusted text could control the terminal or reorder a line. */
@@ -46,8 +46,8 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, Functio
         return UNSAFE.matcher(text).replaceAll("?");
     }
 
-    public void warnIfRedacted(JsonNode message) {
-        if (message.path("redacted").asBoolean(false)) {
+    public void warnIfRedacted(MessageView message) {
+        if (message.redacted()) {
             err.println("warning: this account may not read payloads, user properties or correlation data, so they are"
                     + " omitted. Use the operator account, or set mqtt-dq.viewer.payloads=true.");
         }

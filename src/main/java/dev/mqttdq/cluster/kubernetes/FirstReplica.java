@@ -1,10 +1,10 @@
 package dev.mqttdq.cluster.kubernetes;
 
-import dev.mqttdq.cluster.view.ClusterView.FailedNode;
 import dev.mqttdq.cluster.view.NodeView;
 import dev.mqttdq.cluster.view.ReplicaState;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.response.FailedNode;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

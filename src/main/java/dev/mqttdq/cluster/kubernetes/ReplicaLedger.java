@@ -1,9 +1,9 @@
 package dev.mqttdq.cluster.kubernetes;
 
-import dev.mqttdq.cluster.view.ClusterView.FailedNode;
 import dev.mqttdq.cluster.view.ReplicaState;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.file.JsonStateFile;
+import dev.mqttdq.response.FailedNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,7 @@
 package dev.mqttdq.cluster.view;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.response.FailedNode;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -25,9 +26,6 @@ public record ClusterView(List<NodeView> responded, List<FailedNode> failed, Dur
                 responded.stream().sorted(Comparator.comparing(NodeView::node)).toList();
         failed = failed.stream().sorted(Comparator.comparing(FailedNode::node)).toList();
     }
-
-    /** A node that did not respond, with a human-readable reason. */
-    public record FailedNode(String node, String reason) {}
 
     /** Adds the removed replicas that still hold data to the failed nodes: the totals lack their messages. */
     ClusterView withRemovedReplicas() {

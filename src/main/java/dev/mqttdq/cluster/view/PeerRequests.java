@@ -1,10 +1,10 @@
 package dev.mqttdq.cluster.view;
 
-import dev.mqttdq.cluster.view.ClusterView.FailedNode;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Request;
+import dev.mqttdq.response.FailedNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

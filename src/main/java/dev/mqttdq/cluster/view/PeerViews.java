@@ -1,8 +1,8 @@
 package dev.mqttdq.cluster.view;
 
-import dev.mqttdq.cluster.view.ClusterView.FailedNode;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.response.FailedNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

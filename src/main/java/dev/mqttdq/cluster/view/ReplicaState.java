@@ -1,6 +1,6 @@
 package dev.mqttdq.cluster.view;
 
-import dev.mqttdq.cluster.view.ClusterView.FailedNode;
+import dev.mqttdq.response.FailedNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -30,11 +30,12 @@ class QueueRoutingTest {
 
     private static ObjectNode page(
             List<QueueView> own, @Nullable String cursor, Map<String, CompletableFuture<Answer>> others) {
-        return QueueRouting.list(
-                Paging.asked("2", 2, cursor),
-                own,
-                queue -> Map.of("name", queue.definition().name()),
-                others);
+        return JsonMapper.shared()
+                .valueToTree(QueueRouting.list(
+                        Paging.asked("2", 2, cursor),
+                        own,
+                        queue -> Map.of("name", queue.definition().name()),
+                        others));
     }
 
     private static Answer answer(int status, Object body) {

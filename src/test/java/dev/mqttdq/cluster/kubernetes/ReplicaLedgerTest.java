@@ -2,9 +2,9 @@ package dev.mqttdq.cluster.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.cluster.view.ClusterView.FailedNode;
 import dev.mqttdq.cluster.view.ReplicaState;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.response.FailedNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.cluster.HttpPeer;
-import dev.mqttdq.cluster.view.ClusterView.FailedNode;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.testkit.Ports;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -1,4 +1,4 @@
-package dev.mqttdq.verify;
+package dev.mqttdq.response;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.message.Labelled;

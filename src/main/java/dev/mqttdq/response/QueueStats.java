@@ -1,4 +1,4 @@
-package dev.mqttdq.queues;
+package dev.mqttdq.response;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package dev.mqttdq.traffic;
+package dev.mqttdq.response;
 
 import java.time.Instant;
 import java.util.Comparator;
@@ -21,9 +21,6 @@ import tools.jackson.databind.annotation.JsonNaming;
 @JsonNaming(SnakeCaseStrategy.class)
 public record TopicCounts(
         Instant since, long messages, long bytes, long errorMessages, long errorBytes, List<Topic> topics) {
-
-    /** The most topics that one instance reports. */
-    public static final int MAX_TOPICS = TopicCounter.CAPACITY;
 
     public record Topic(String topic, long messages, long bytes) {}
 

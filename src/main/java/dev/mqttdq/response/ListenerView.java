@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.response;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;

@@ -1,0 +1,72 @@
+package dev.mqttdq.api.rest;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.cluster.view.ClusterView;
+import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.Reload;
+import dev.mqttdq.config.value.Defaults;
+import dev.mqttdq.response.ClusterStatus;
+import dev.mqttdq.response.PageMeta;
+import dev.mqttdq.store.engine.OrphanQueue;
+import dev.mqttdq.version.BuildInfo;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import tools.jackson.databind.annotation.JsonNaming;
+
+/** All data of the web UI. Includes the state of the active configuration, but not its content. */
+@JsonNaming(SnakeCaseStrategy.class)
+public record Overview(
+        ClusterStatus cluster,
+        long uptimeSeconds,
+        BuildInfo build,
+        ConfigSummary config,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean fleet,
+        List<BridgeSnapshot> bridges,
+        PageMeta meta,
+        List<OrphanQueue> orphans,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean viewer) {
+
+    @JsonNaming(SnakeCaseStrategy.class)
+    public record ConfigSummary(
+            long generation,
+            String source,
+            Instant since,
+            LastReload lastReload,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> warnings,
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            String defaults,
+
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes) {}
+
+    public record LastReload(Instant at, String outcome, List<String> problems) {}
+
+    public static Overview of(
+            ClusterView view, ConfigurationState state, List<OrphanQueue> orphans, Paging paging, boolean viewer) {
+        Reload last = state.lastReload();
+        ConfigSummary config = new ConfigSummary(
+                state.generation(),
+                state.source(),
+                state.since(),
+                new LastReload(last.at(), last.outcome().name().toLowerCase(Locale.ROOT), PluginApi.problems(last)),
+                state.warnings(),
+                state.configuration().defaults() == Defaults.V2 ? "v2" : null,
+                state.configuration().notes());
+        Paging.Page<BridgeSnapshot> page = paging.select(view.bridges(), BridgeSnapshot::name, false);
+        return new Overview(
+                PluginApi.cluster(view),
+                view.uptimeSeconds(),
+                BuildInfo.CURRENT,
+                config,
+                state.configuration().fleet().source() != null,
+                page.items(),
+                page.meta(List.of()),
+                orphans,
+                viewer);
+    }
+}

@@ -1,0 +1,30 @@
+package dev.mqttdq.response;
+
+import dev.mqttdq.batch.BatchStats;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import tools.jackson.databind.annotation.JsonNaming;
+
+/** The fields of a bridge that commands show. Its whole snapshot would need the classes of the service. */
+@JsonNaming(SnakeCaseStrategy.class)
+public record BridgeSummary(
+        String name,
+        String configState,
+        String status,
+        @Nullable String statusReason,
+        @Nullable String advice,
+        List<Warning> warnings,
+        long enqueue,
+        long dequeue,
+        long publish,
+        long drop,
+        long deadLetters,
+        long oldestAgeMs,
+        @Nullable Instant drainedAt,
+        @Nullable Instant fullAt,
+        @Nullable BatchStats batches) {
+
+    public record Warning(String message) {}
+}

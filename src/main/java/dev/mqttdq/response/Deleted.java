@@ -1,0 +1,4 @@
+package dev.mqttdq.response;
+
+/** The number of messages that a request deleted. */
+public record Deleted(long deleted) {}

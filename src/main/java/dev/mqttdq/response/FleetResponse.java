@@ -1,0 +1,44 @@
+package dev.mqttdq.response;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import tools.jackson.databind.annotation.JsonNaming;
+
+/**
+ * The monitored sites.
+ *
+ * @param problem why the list may be outdated
+ * @param counts sites by status
+ * @param skipped unreadable status messages by reason
+ */
+@JsonNaming(SnakeCaseStrategy.class)
+public record FleetResponse(
+        Instant time,
+        @Nullable String problem,
+        Map<String, Long> counts,
+        Map<String, Long> skipped,
+        @Nullable String lastSkipped,
+        int matching,
+        List<SiteRow> sites) {
+
+    /** Without a report, the metrics are null and not 0. */
+    @JsonNaming(SnakeCaseStrategy.class)
+    public record SiteRow(
+            String name,
+            String status,
+            @Nullable Instant lastContact,
+            @Nullable String version,
+            @Nullable Long waiting,
+            @Nullable Long oldestAgeMs,
+            @Nullable Long drop,
+            @Nullable Long deadLetters,
+            @Nullable String configHash,
+            @Nullable Long freeBytes,
+            boolean lowDisk,
+            @Nullable Instant certificateExpiry,
+            @Nullable String reason,
+            List<?> bridges) {}
+}

@@ -1,0 +1,48 @@
+package dev.mqttdq.response;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.mqttdq.message.UserProperty;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import tools.jackson.databind.annotation.JsonNaming;
+
+/**
+ * A message, as the caller's payload rights allow.
+ *
+ * @param id absent in a tail
+ * @param size of the whole payload
+ * @param reason of a dead letter, like the three fields that follow
+ * @param deliveredAt of a kept copy
+ */
+@JsonNaming(SnakeCaseStrategy.class)
+@JsonInclude(JsonInclude.Include.NON_NULL)
+public record MessageView(
+        @Nullable String id,
+        String topic,
+        Instant time,
+        int size,
+        int qos,
+        boolean retain,
+        Properties properties,
+        String payload,
+        String encoding,
+        boolean truncated,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean redacted,
+        @Nullable String reason,
+        @Nullable String detail,
+        @Nullable Integer attempts,
+        @Nullable Instant givenUpAt,
+        @Nullable Instant deliveredAt) {
+
+    /** @param correlationData in Base64 */
+    @JsonNaming(SnakeCaseStrategy.class)
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    public record Properties(
+            @Nullable Long messageExpiryInterval,
+            @Nullable String contentType,
+            @Nullable String responseTopic,
+            @Nullable String correlationData,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<UserProperty> userProperties) {}
+}

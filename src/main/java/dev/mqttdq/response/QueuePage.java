@@ -1,0 +1,7 @@
+package dev.mqttdq.response;
+
+import java.util.List;
+import tools.jackson.databind.JsonNode;
+
+/** Each queue is a tree of its settings, with {@link QueueStats} below {@code stats}. */
+public record QueuePage(List<JsonNode> data, PageMeta meta) {}

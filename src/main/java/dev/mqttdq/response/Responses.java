@@ -1,0 +1,30 @@
+package dev.mqttdq.response;
+
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import java.util.List;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Reads responses that an older or newer release may have written. A missing field is 0, false, empty or null. */
+public final class Responses {
+
+    private static final JsonMapper JSON = JsonMapper.builder()
+            .disable(
+                    DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
+                    DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+            .withConfigOverride(
+                    List.class, lists -> lists.setNullHandling(JsonSetter.Value.forValueNulls(Nulls.AS_EMPTY)))
+            .build();
+
+    private Responses() {}
+
+    public static <T> T read(JsonNode json, Class<T> type) {
+        return JSON.treeToValue(json, type);
+    }
+
+    public static <T> List<T> readAll(JsonNode array, Class<T> type) {
+        return array.valueStream().map(json -> read(json, type)).toList();
+    }
+}

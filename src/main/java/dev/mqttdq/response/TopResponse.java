@@ -1,0 +1,21 @@
+package dev.mqttdq.response;
+
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import java.util.List;
+import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import tools.jackson.databind.annotation.JsonNaming;
+
+/**
+ * The heaviest topics of a bridge.
+ *
+ * @param continuous whether counting goes on without requests
+ */
+@JsonNaming(SnakeCaseStrategy.class)
+@JsonPropertyOrder("counts")
+public record TopResponse(
+        @JsonUnwrapped TopicCounts counts,
+        long seconds,
+        boolean continuous,
+        String instance,
+        List<FailedNode> failedNodes) {}
