@@ -5,6 +5,7 @@ import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.Instances.Owner;
+import dev.mqttdq.queues.placement.TransferCursor;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessages.Found;
 import java.util.HashSet;

@@ -1,4 +1,4 @@
-package dev.mqttdq.queues;
+package dev.mqttdq.queues.placement;
 
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
