@@ -88,6 +88,12 @@ export async function look(name, colours = 1) {
   await page.emulateMedia({colorScheme: 'light'});
 }
 
+export async function onPhone(check) {
+  await page.setViewportSize(PHONE);
+  await check();
+  await page.setViewportSize(DESKTOP);
+}
+
 /** Whether these can be read while the mouse is over them. */
 export async function readableUnderTheMouse(...buttons) {
   for (const colorScheme of ['light', 'dark']) {

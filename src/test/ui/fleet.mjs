@@ -1,6 +1,6 @@
 // The fleet view with 2,000 sites, some of them hostile. Arguments as in browser.mjs.
 import assert from 'node:assert/strict';
-import {address, finish, look, page, press, stage, troubles} from './browser.mjs';
+import {address, finish, look, onPhone, page, press, stage, troubles} from './browser.mjs';
 
 const rows = page.locator('summary.site');
 
@@ -16,6 +16,11 @@ try {
   await press(rows.first());
   await page.getByText('18,204 messages queued').waitFor();
   await look('sites');
+  await onPhone(async () => {
+    assert.match(await rows.first().innerText(), /Last contact/);
+    const closed = await rows.nth(15).boundingBox();
+    assert.ok(closed && closed.height < 60, `a site takes ${closed?.height} pixels`);
+  });
 
   const tones = await page.locator('.chip .glyph path').evaluateAll(all => all.map(path => getComputedStyle(path).stroke));
   assert.equal(new Set(tones).size, 5);

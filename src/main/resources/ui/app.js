@@ -1,4 +1,6 @@
 import {html, render, useCallback, useEffect, useRef, useState} from './vendor/preact-htm.js';
+import {allowedConsumer} from './access.js';
+import {useActiveConfiguration} from './active.js';
 import * as api from './api.js';
 import * as concerns from './concerns.js';
 import {duration, some} from './format.js';
@@ -61,7 +63,12 @@ function App() {
   const headquarters = Boolean(data?.fleet) && data.bridges.length === 0;
   const page = asked ?? (headquarters && location.hash === '' ? 'fleet' : undefined);
   const troubledSites = useTroubledSites(Boolean(data?.fleet));
-  const queues = useLive(api.queues, found => queueHistory.add(now(), found), page === 'queues' ? PERIOD : SELDOM);
+  const active = useActiveConfiguration(data?.config);
+  const polledQueues = useLive(api.queues, found => queueHistory.add(now(), found), page === 'queues' ? PERIOD : SELDOM);
+  const queues = {...polledQueues, data: polledQueues.data && polledQueues.data.map(queue => ({
+    ...queue,
+    inaccessible: active && queue.stats.subscribers === 0 && !allowedConsumer(active.queues?.listener ?? {}, queue),
+  }))};
   const [bridgeView, setBridgeView] = useState(VIEW);
   const [queueView, setQueueView] = useState(VIEW);
   const config = useConfiguration(page === 'config');
@@ -71,7 +78,7 @@ function App() {
     bridges: (data?.bridges ?? []).map(concerns.ofBridge).filter(concern => concern),
     queues: (queues.data ?? []).map(concerns.ofQueue).filter(concern => concern && !concern.calm),
   };
-  const number = troubled.bridges.length + troubled.queues.length + troubledSites;
+  const number = troubled.bridges.length + troubled.queues.length + troubledSites + (data?.config.warnings?.length ?? 0);
 
   useEffect(() => {
     const where = page ? `${place.at(-1) ?? page} · mqtt-dq` : 'mqtt-dq';
@@ -85,7 +92,8 @@ function App() {
   }, [data?.viewer]);
 
   useEffect(() => {
-    const timer = setTimeout(() => setMessage(null), 5_000);
+    // Effects are cleaned up only after the next paint, so this can fire when a newer message is already set.
+    const timer = setTimeout(() => setMessage(shown => shown === message ? null : shown), 5_000);
     return () => clearTimeout(timer);
   }, [message]);
 
@@ -119,8 +127,8 @@ function App() {
         <span>${data.cluster.engine_problems.join(' · ')}</span>
       </div>`}
     ${data?.config.last_reload.problems.length > 0 && html`<${ConfigBanner} config=${data.config} />`}
-    ${(page === 'config' || page === undefined) && data?.config.warnings && html`
-      <details class="banner warn" open=${page === undefined && data.config.warnings.length <= 3}>
+    ${page === 'config' && data?.config.warnings && html`
+      <details class="banner warn" open=${data.config.warnings.length <= 3}>
         <summary>Configuration warnings: ${data.config.warnings.length}</summary>
         <ul>${data.config.warnings.map(warning => html`<li key=${warning}>${warning}</li>`)}</ul>
       </details>`}
@@ -135,7 +143,7 @@ function App() {
         ? html`<${Editor} place=${place} config=${config} current=${data.config.generation} bridges=${data.bridges}
                           done=${text => setMessage({text, bad: false})} />`
         : page === 'queues'
-          ? html`<${QueuePages} isV2=${data.config.defaults === 'v2'} name=${place[0]} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
+          ? html`<${QueuePages} isV2=${data.config.defaults === 'v2'} name=${place[0]} active=${active} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
         : page === 'fleet'
           ? html`<${Fleet} act=${act} />`
         : page === 'clients'
@@ -145,7 +153,7 @@ function App() {
         : page === 'bridges'
           ? html`<${BridgePage} name=${place[0]} bridge=${data.bridges.find(bridge => bridge.name === place[0])}
                                 track=${bridgeHistory.of(place[0])} act=${act} />`
-          : html`<${Overview} data=${data} history=${bridgeHistory} concerns=${[...troubled.bridges, ...troubled.queues]}
+          : html`<${Overview} data=${data} active=${active} history=${bridgeHistory} concerns=${[...troubled.bridges, ...troubled.queues]}
                               view=${bridgeView} setView=${setBridgeView} act=${act} />`)}
     </main>
     ${data?.build && html`<footer class="build">mqtt-dq ${data.build.version} (commit ${data.build.commit})

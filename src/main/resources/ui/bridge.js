@@ -98,6 +98,7 @@ function Route({settings: {bridge, source, remote}}) {
   return html`
     <p class="route">
       <b title=${source.server}>${bridge.source ?? LOCAL}</b>
+      <${User} broker=${source} />
       ${[bridge.filter_topic].flat().map(filter => html`<code key=${filter}>${filter}</code>`)}
       ${bridge.exclude_topic && html`
         <span>except</span> ${[bridge.exclude_topic].flat().map(filter => html`<code key=${filter}>${filter}</code>`)}`}
@@ -106,7 +107,12 @@ function Route({settings: {bridge, source, remote}}) {
       <code>${bridge.remote_topic}</code>
       <span>at</span>
       <code>${remote.server}</code>
+      <${User} broker=${remote} />
     </p>`;
+}
+
+function User({broker: {username}}) {
+  return username && html`<span>as user <b>${username}</b></span>`;
 }
 
 function Counters({bridge}) {
@@ -163,14 +169,14 @@ function Connectors({bridge}) {
             <p><strong>${count(connector.inflight)}</strong> in flight</p>
             ${connector.server && html`<p class="muted server">${connector.server}</p>`}
             <p class="muted">${connector.reconnects > 0 && some(connector.reconnects, 'reconnect')}</p>
-            <${Problem} text=${connector.problem} />
+            <${Problem} text=${connector.problem} bridge=${bridge} />
           </li>`)}
       </ul>
     </section>`;
 }
 
-function Problem({text}) {
-  return text && html`<p class="problem">${text}</p>`;
+function Problem({text, bridge}) {
+  return text && !bridge?.status_reason?.includes(text) && html`<p class="problem">${text}</p>`;
 }
 
 function Reasons({title, reasons, none}) {

@@ -60,6 +60,8 @@ export function ofQueue(queue) {
       what: `${alone ? 'No consumers, and the queue' : 'The queue'} is ${used < 100 ? 'nearly ' : ''}full`,
       share: used,
       todo: `${alone ? `Start a client that subscribes to $queue/${name}` : 'Add consumers'}, or raise the limit before the oldest messages are dropped`}
+    : queue.inaccessible ? {...common, tone: 'partial', what: 'No client may consume this queue', calm: true,
+      todo: 'The listener needs a user with an ACL rule for it'}
     : alone ? {...common, tone: 'partial', what: 'No consumers', calm: true}
     : null;
 }

@@ -211,7 +211,7 @@ function SiteRow({site, now, retire}) {
             <span><strong><bdi>${name}</bdi></strong><small>${status}${note && ` · ${note}`}</small></span>
           </span>
           <${Cell} label="Last contact" value=${contact && `${duration(Math.max(1_000, now - Date.parse(contact)))} ago`} />
-          <${Cell} label="Backlog" value=${waiting !== null && count(waiting)} />
+          <${Cell} label="Backlog" value=${waiting !== null && count(waiting)} tone="waiting" />
           <${Cell} label="Oldest" value=${Boolean(oldest) && duration(oldest)} />
           <${Cell} label="Dropped" value=${Boolean(drop) && count(drop)} tone="dropped" />
           <${Cell} label="Dead letters" value=${Boolean(dead) && count(dead)} tone="dropped" />

@@ -16,7 +16,7 @@ const byUrgency = (one, other) =>
 /** Who is at the other end. */
 const endOf = bridge => bridge.remote === LOCAL ? bridge.source : bridge.remote;
 
-export function Overview({data, history, concerns, view, setView, act}) {
+export function Overview({data, active, history, concerns, view, setView, act}) {
   const {bridges, orphans} = data;
   const text = view.search.trim().toLowerCase();
   const named = bridges.filter(bridge => [bridge.name, endOf(bridge) ?? ''].some(name => name.toLowerCase().includes(text)));
@@ -25,14 +25,15 @@ export function Overview({data, history, concerns, view, setView, act}) {
   const columns = columnsOf(found, history);
   return html`
     <h1 class="hidden" tabindex="-1">Bridges</h1>
-    <${Troubles} concerns=${concerns} />
+    <${Troubles} concerns=${concerns} warnings=${data.config.warnings} />
     ${bridges.length === 0 ? html`<${FirstRun} />` : html`
       <${Summary} bridges=${bridges} total=${history.total} />
       <${Filters} bridges=${bridges} columns=${columns} view=${view} setView=${setView} />
       <${Way} topic=${view.search.trim()} routes=${routes} />
       ${found.length === 0 ? html`<p class="nothing card">No matching bridges.</p>` : html`
         <${List} kind="bridge" items=${found.filter(bridge => view.state === null || state(bridge) === view.state)}
-                 columns=${columns} view=${view} setView=${setView} usual=${byUrgency} row=${row} groupOf=${endOf} />`}`}
+                 columns=${columns} view=${view} setView=${setView} usual=${byUrgency} groupOf=${endOf}
+                 row=${bridge => row(bridge, active)} />`}`}
     ${orphans.length > 0 && html`<${Orphans} orphans=${orphans} act=${act} />`}`;
 }
 
@@ -50,7 +51,14 @@ function columnsOf(bridges, history) {
   ];
 }
 
-function row(bridge) {
+function routeOf({name, source, remote}, active) {
+  const server = active?.remotes?.[endOf({source, remote})]?.server;
+  const filters = active?.bridges?.[name]?.filter_topic;
+  return [`${source ?? LOCAL} → ${remote}`, filters, server].filter(part => part).map(part => [part].flat().join(', ')).join(' · ');
+}
+
+function row(bridge, active) {
+  const route = bridge.remote && routeOf(bridge, active);
   const reason = [
     bridge.status_reason ?? (state(bridge) === 'filling' && ofBridge(bridge).what),
     bridge.dead_letters > 0 && some(bridge.dead_letters, 'dead letter'),
@@ -61,7 +69,11 @@ function row(bridge) {
     idle: bridge.status === 'disabled',
     who: html`
       <${StatusGlyph} status=${state(bridge)} />
-      <span><strong>${bridge.name}</strong>${reason && html`<small title=${reason}>${reason}</small>`}</span>`,
+      <span>
+        <strong>${bridge.name}</strong>
+        ${route && html`<small class="path" title=${route}>${route}</small>`}
+        ${reason && html`<small title=${reason}>${reason}</small>`}
+      </span>`,
   };
 }
 

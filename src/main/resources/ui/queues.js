@@ -1,6 +1,7 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {STATES, addressOf, ofQueue, usedOf} from './concerns.js';
+import {ConsumerGuide} from './consume.js';
 import {bytes, count, duration, some} from './format.js';
 import {flow, List, SortBy} from './list.js';
 import {Messages} from './messages.js';
@@ -16,7 +17,7 @@ const byUrgency = (one, other) =>
   STATES.indexOf(toneOf(one)) - STATES.indexOf(toneOf(other)) || one.name.localeCompare(other.name, 'en', {numeric: true});
 
 /** The list of message queues, or one of them. */
-export function QueuePages({isV2, name, live: {data: queues, error, refresh}, history, view, setView, act}) {
+export function QueuePages({isV2, name, active, live: {data: queues, error, refresh}, history, view, setView, act}) {
   const [form, setForm] = useState(null);
   const [asked, setAsked] = useState(null);
   const [renaming, setRenaming] = useState(false);
@@ -34,7 +35,7 @@ export function QueuePages({isV2, name, live: {data: queues, error, refresh}, hi
       <div key=${warning} class="banner warn" role="status">${warning}</div>`)}
     ${name === undefined
       ? html`<${QueueList} queues=${queues} history=${history} view=${view} setView=${setView} add=${() => setForm({})} />`
-      : html`<${QueuePage} name=${name} queue=${queue} track=${history.of(name)} act=${change} edit=${() => setForm(queue)}
+      : html`<${QueuePage} name=${name} queue=${queue} active=${active} track=${history.of(name)} act=${change} edit=${() => setForm(queue)}
                            rename=${() => setRenaming(true)} remove=${() => setAsked(queue)} />`}
     ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} isV2=${isV2} onClose=${() => setForm(null)} onSaved=${(saved, warnings) => {
       setNoted({name: saved, warnings});
@@ -86,7 +87,7 @@ function columnsOf(queues, history) {
     ...flow(queues, history, ({stats}) => stats.messages, ({stats}) => stats.oldest_age_ms),
     {key: 'disk', label: 'Limit used', of: usedOf, cell: queue => usedOf(queue) > 0 && html`
       <${Fill} part=${usedOf(queue)} all=${100} label="Limit usage" />${Math.floor(usedOf(queue))} %`},
-    {key: 'subscribers', label: 'Subscribers', of: queue => queue.stats.subscribers, show: count},
+    {key: 'subscribers', label: 'Consumers', of: queue => queue.stats.subscribers, show: count},
   ];
 }
 
@@ -100,7 +101,7 @@ function row(queue) {
   };
 }
 
-function QueuePage({name, queue, track, act, edit, rename, remove}) {
+function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
   const concern = queue && ofQueue(queue);
   return html`
     <nav class="crumbs" aria-label="Breadcrumb">
@@ -129,6 +130,8 @@ function QueuePage({name, queue, track, act, edit, rename, remove}) {
         ${concern && html`<div class="reason"><${Trouble} concern=${concern} /></div>`}
         ${(queue.warnings ?? []).map(warning => html`<p key=${warning} class="reason partial">${warning}</p>`)}
       </section>
+      ${active && queue.stats.subscribers === 0 && html`
+        <${ConsumerGuide} queue=${queue} settings=${active.queues?.listener ?? {}} source=${active.source} />`}
       <${Plots} key=${`${name}-plots`} name=${name} track=${track} load=${api.history.queue} />
       <${Figures} queue=${queue} />
       <${Messages} key=${`${name}-messages`} place=${api.messagesOf.queue(name)} queued=${queue.stats.messages}
@@ -142,7 +145,7 @@ function Figures({queue: {stats, free_bytes: free}}) {
     ['Backlog', count(stats.messages)],
     ['Size', bytes(stats.bytes), false, free > 0 && `${bytes(free)} free on the volume`],
     ['Oldest message', stats.oldest_age_ms > 0 ? duration(stats.oldest_age_ms) : 'none'],
-    ['Subscribers', count(stats.subscribers)],
+    ['Consumers', count(stats.subscribers)],
     ['In flight', count(stats.inflight)],
     ['Stored', count(stats.enqueued)],
     ['Delivered', count(stats.delivered)],
@@ -170,8 +173,8 @@ function Consumers({queue}) {
   }, [open, queue]);
   return html`
     <details class="card settings consumers" open=${open} onToggle=${event => setOpen(event.target.open)}>
-      <summary><h2>Subscribers</h2> <span class="muted">${count(queue.stats.subscribers)}</span></summary>
-      ${found?.length === 0 && html`<p class="muted">No subscribers.</p>`}
+      <summary><h2>Consumers</h2> <span class="muted">${count(queue.stats.subscribers)}</span></summary>
+      ${found?.length === 0 && html`<p class="muted">No consumers.</p>`}
       ${found?.length > 0 && html`
         <dl class="fields">
           ${found.map(({clientid, inflight, oldest_ms: oldest}, place) => html`
@@ -215,8 +218,6 @@ function Empty() {
     <section class="card empty">
       <h2>No message queues yet</h2>
       <p>A queue stores each message that matches its topic filter until a consumer has
-         acknowledged it.</p>
-      <pre tabindex="0">${`mosquitto_sub -V mqttv5 -p 1884 -u worker -P … -q 1 \\
-  -t '$queue/orders'`}</pre>
+         acknowledged it. Create one, and its page shows how to connect a consumer.</p>
     </section>`;
 }

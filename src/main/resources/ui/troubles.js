@@ -6,16 +6,20 @@ const MOST = 5;
 const MOST_NAMES = 6;
 
 /** One sentence for each that needs somebody, worst first, and what to do. */
-export function Troubles({concerns}) {
+export function Troubles({concerns, warnings = []}) {
   const shown = byUrgency(concerns, MOST);
   const hidden = shown.slice(MOST).flatMap(concern => concern.names).length;
-  return concerns.length > 0 && html`
+  const number = concerns.length + warnings.length;
+  return number > 0 && html`
     <section class="card troubles" aria-label="Needs attention">
-      <h2>${concerns.length === 1 ? '1 item needs' : `${concerns.length} items need`} attention</h2>
+      <h2>${number === 1 ? '1 item needs' : `${number} items need`} attention</h2>
       <ul>
         ${shown.slice(0, MOST).map(concern => html`
           <li key=${concern.place(concern.names[0])} class=${concern.tone}><${Trouble} concern=${concern} linked /></li>`)}
         ${hidden > 0 && html`<li class="muted">and ${hidden} more below</li>`}
+        ${warnings.slice(0, MOST).map(warning => html`
+          <li key=${warning} class="partial"><p><b>Warning:</b> ${warning}</p></li>`)}
+        ${warnings.length > MOST && html`<li class="partial"><a href="#/config">All ${warnings.length} warnings</a></li>`}
       </ul>
     </section>`;
 }

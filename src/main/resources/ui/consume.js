@@ -1,0 +1,67 @@
+// The steps from a queue without consumers to a working subscription.
+import {html} from './vendor/preact-htm.js';
+import {allowedConsumer, topicsOf} from './access.js';
+import * as api from './api.js';
+import {useLive} from './live.js';
+
+/** @typedef {import('./access.js').ListenerSettings} ListenerSettings */
+
+const NEW_USER = 'worker';
+
+/** @param {string} word */
+const shellQuoted = word => /^[\w.:-]+$/.test(word) ? word : `'${word.replaceAll('\'', '\'\\\'\'')}'`;
+
+/** @param {{queue: {name: string, topic_filter: string}, settings: ListenerSettings, source: string}} props */
+export function ConsumerGuide({queue, settings, source}) {
+  /** @type {{data: ?import('./connections.js').Listener}} */
+  const {data: listener} = useLive(() => api.listener(''), () => {}, 2_000);
+  if (!listener) {
+    return null;
+  }
+  const allowed = allowedConsumer(settings, queue);
+  const [user] = Object.keys(settings.users ?? {});
+  const needsUser = !user && !settings.allow_anonymous;
+  const consumer = allowed ?? {username: needsUser ? NEW_USER : user ?? '', clientid: '', topic: topicsOf(queue)[0]};
+  const needsRule = !allowed && !(needsUser && allowedConsumer({...settings, users: {[NEW_USER]: ''}}, queue));
+  return html`
+    <section class="card settings guide" aria-label="Connect a consumer">
+      <h2>Connect a consumer</h2>
+      <ol>
+        ${needsUser && html`
+          <li>Hash a password.<pre>echo 'PASSWORD' | mqtt-dq hash</pre></li>
+          <li>Add a user with that hash to <code>${source}</code>. These lines are HOCON, and need no restart.
+            <pre>queues.listener.users.${NEW_USER} = "HASH"</pre></li>`}
+        ${needsRule && html`<${RuleStep} consumer=${consumer} settings=${settings} source=${source} />`}
+        ${listener.port ? html`
+          <li>Subscribe at mqtt-dq's listener, on port ${listener.port}. This removes the messages that it prints.
+            <pre>${command(consumer, settings, listener.port)}</pre></li>` : html`
+          <li>The listener is closed: ${listener.problem ?? 'check queues.listener.enabled'}.</li>`}
+      </ol>
+      <p class="muted">If nothing arrives, <a href="#/clients">Clients</a> shows subscriptions and refusals.</p>
+    </section>`;
+}
+
+/** @param {{consumer: {username: string, topic: string}, settings: ListenerSettings, source: string}} props */
+function RuleStep({consumer: {username, topic}, settings, source}) {
+  const user = username && `username = ${JSON.stringify(username)}, `;
+  const rule = `{ allow = true, ${user}topics = [${JSON.stringify(topic)}] }`;
+  return settings.rules?.length
+    ? html`<li>Put this rule first in <code>queues.listener.rules</code>, in <code>${source}</code>.<pre>${rule}</pre></li>`
+    : html`<li>Add an ACL rule to <code>${source}</code>.<pre>queues.listener.rules = [${rule}]</pre></li>`;
+}
+
+/**
+ * @param {{username: string, clientid: string, topic: string}} consumer
+ * @param {ListenerSettings} settings
+ * @param {number} port
+ */
+function command({username, clientid, topic}, {address, ssl}, port) {
+  const host = address && !/^[0.:]+$/.test(address) ? address : location.hostname.replace(/[[\]]/g, '');
+  return [
+    `mosquitto_sub -h ${shellQuoted(host)} -p ${port}`,
+    ssl?.bundle && '--cafile CA_FILE',
+    username && `-u ${shellQuoted(username)} -P 'PASSWORD'`,
+    clientid && `-i ${shellQuoted(clientid)}`,
+    `-q 1 -v -t ${shellQuoted(topic)}`,
+  ].filter(part => part).join(' ');
+}
