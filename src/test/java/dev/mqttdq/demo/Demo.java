@@ -1,7 +1,10 @@
 package dev.mqttdq.demo;
 
+import static org.awaitility.Awaitility.await;
+
 import dev.mqttdq.MqttDqApplication;
 import dev.mqttdq.bridge.BridgeOperations;
+import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.Ports;
 import java.nio.file.Path;
@@ -50,9 +53,15 @@ public final class Demo {
             throw e;
         }
 
+        BridgeOperations bridges = context.getBean(BridgeOperations.class);
+        // The broker discards what is published before the first subscription.
+        await("the bridge's subscription")
+                .forever()
+                .until(() -> bridges.bridges().stream().anyMatch(BridgeSnapshot::localConnected));
+
         ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor(Demo::daemon);
         Devices devices = new Devices(local);
-        QueueDepth depth = new QueueDepth(context.getBean(BridgeOperations.class));
+        QueueDepth depth = new QueueDepth(bridges);
         every(1000, devices::publish, clock);
         every(1000, depth::print, clock);
         every(250, remote::obeyFile, clock);
@@ -74,11 +83,12 @@ public final class Demo {
                 Map.entry("spring.main.banner-mode", "off"),
                 Map.entry("logging.level.org.springframework", "warn"),
                 Map.entry("logging.level.org.apache", "warn"),
+                Map.entry("mqtt-dq.defaults", "v2"),
+                Map.entry("mqtt-dq.node-name", "demo"),
                 Map.entry("mqtt-dq.data-dir", DIRECTORY.resolve("data").toString()),
                 Map.entry("mqtt-dq.local.server", local.address()),
                 Map.entry("mqtt-dq.remotes.site.server", remote.address()),
                 Map.entry("mqtt-dq.bridges.demo.remote", "site"),
-                Map.entry("mqtt-dq.bridges.demo.proto_ver", "v5"),
                 Map.entry("mqtt-dq.bridges.demo.filter_topic", "devices/#"),
                 Map.entry("mqtt-dq.bridges.demo.remote_topic", "up/${topic}"));
     }
