@@ -110,7 +110,7 @@ public final class DeliveredMessages {
                 MAX_SEGMENT_BYTES,
                 Long.MAX_VALUE,
                 true,
-                PartitionSettings.Use.BRIDGE,
+                PartitionSettings.Use.KEPT_COPIES,
                 new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, period.toMillis()));
     }
 
@@ -119,7 +119,7 @@ public final class DeliveredMessages {
                 Math.min(MAX_SEGMENT_BYTES, queue.maxTotalBytes() / 8),
                 Long.MAX_VALUE,
                 true,
-                PartitionSettings.Use.BRIDGE,
+                PartitionSettings.Use.KEPT_COPIES,
                 new QueueLimits(Long.MAX_VALUE, maxBytes, retentionMillis));
     }
 

@@ -34,6 +34,8 @@ public record PartitionSettings(
     public enum Use {
         /** The messages of a bridge: dispatched and settled nearly in order. */
         BRIDGE,
+        /** The copies for a replay: like {@link #BRIDGE}, but no payload stays on disk once all are settled. */
+        KEPT_COPIES,
         /** A bridge that keeps only the newest message of each topic, which is the key. */
         LATEST_OF_BRIDGE,
         /** A message queue: settled in any order, so sparse files are compacted. */

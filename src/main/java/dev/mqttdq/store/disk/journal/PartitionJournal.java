@@ -255,8 +255,19 @@ public final class PartitionJournal {
         }
     }
 
+    /** Deletes the file with its batches, after a {@link #save}. The next append creates a new one. */
+    public void delete() {
+        releaseBatches();
+        leave();
+        directory.delete(directory.journal());
+    }
+
     public void close() {
         store.close();
+        leave();
+    }
+
+    private void leave() {
         if (journal != null) {
             JournalFile.Member left = journal;
             journal = null;

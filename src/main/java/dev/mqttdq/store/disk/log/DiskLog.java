@@ -71,6 +71,7 @@ final class DiskLog implements PartitionLog {
     private final Segments segments;
     private PartitionSettings settings;
     private boolean compactionDue = true;
+    private long erasedBelow;
 
     /** @param wakeUp makes the partition's thread check {@link #isReclaimDue} */
     DiskLog(PartitionDirectory directory, PartitionSettings settings, Context context, Runnable wakeUp) {
@@ -255,12 +256,22 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public boolean isReclaimDue() {
-        return journal.isCrowded() || journal.mustReleaseBatches() || journal.holdsLeftover() || isCompactionDue();
+        return journal.isCrowded()
+                || journal.mustReleaseBatches()
+                || journal.holdsLeftover()
+                || isCompactionDue()
+                || isErasureDue();
+    }
+
+    private boolean isErasureDue() {
+        return settings.use() == PartitionSettings.Use.KEPT_COPIES
+                && segments.totals().messages() == 0
+                && segments.endOffset() > erasedBelow;
     }
 
     /** A plain bridge settles almost in order, so deleting whole segments is enough, unless a rejected topic pins many. */
     private boolean isCompactionDue() {
-        if (settings.use() != PartitionSettings.Use.BRIDGE) {
+        if (settings.use() != PartitionSettings.Use.BRIDGE && settings.use() != PartitionSettings.Use.KEPT_COPIES) {
             return compactionDue;
         }
         Totals totals = segments.totals();
@@ -278,6 +289,12 @@ final class DiskLog implements PartitionLog {
         }
         if (journal.holdsLeftover()) {
             releaseLeftover();
+        }
+        if (isErasureDue()) {
+            // After a crash, the deleted records must not look lost.
+            saveAndDeleteConsumed(true);
+            segments.deleteAll();
+            erasedBelow = segments.endOffset();
         }
     }
 

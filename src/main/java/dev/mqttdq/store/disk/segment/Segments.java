@@ -433,6 +433,16 @@ public final class Segments {
         }
     }
 
+    /** Also deletes the active segment and the journal. Every record must be settled in the settled store. */
+    public void deleteAll() {
+        deleteConsumed(0);
+        if (journalOnly != null) {
+            remove(journalOnly);
+            journalOnly = null;
+        }
+        journal.delete();
+    }
+
     private boolean isConsumed(Segment segment, long idleTailBytes) {
         return segment.left().messages() == 0
                 && (isComplete(segment) || (segment.equals(tail) && segment.fileBytes() > idleTailBytes));
