@@ -170,8 +170,9 @@ final class ConfigurationDocuments {
         }
         Section section = Objects.requireNonNull(sections().get(name));
         if (section.is(Form.OPTION)) {
-            table.append("| `regular`, `lastvalue` | %s | `true`, `false` | %s |\n"
-                    .formatted(value(SettingType.BOOLEAN), TEMPLATE));
+            table.append("| `regular` | %s | `true` | %s |\n".formatted(value(SettingType.BOOLEAN), TEMPLATE));
+            table.append("| `lastvalue` | %s | `false` | The same for a last-value queue. |\n"
+                    .formatted(value(SettingType.BOOLEAN)));
         }
         if (section.itself() != null && section.fields().isEmpty()) {
             table.append(row("`<name>`", section.itself(), ""));

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Runs documented shell commands in a directory. {@code java -jar …} starts the service under test. */
+/** Runs documented shell commands in a directory. {@code mqtt-dq} and {@code java -jar …} run the code under test. */
 public final class UserShell implements AutoCloseable {
 
     private final Path directory;
@@ -56,7 +56,8 @@ public final class UserShell implements AutoCloseable {
         String command = Stream.concat(ServiceProcess.java().stream(), ServiceCommand.current().stream())
                 .map(word -> "'" + word + "'")
                 .collect(Collectors.joining(" "));
-        return "PATH=$PATH:/usr/sbin:/usr/local/sbin:/opt/homebrew/sbin\njava() { shift 2; " + command + " \"$@\"; }\n";
+        return "PATH=$PATH:/usr/sbin:/usr/local/sbin:/opt/homebrew/sbin\njava() { shift 2; " + command + " \"$@\"; }\n"
+                + "mqtt-dq() { java -jar mqtt-dq.jar \"$@\"; }\n";
     }
 
     @Override
