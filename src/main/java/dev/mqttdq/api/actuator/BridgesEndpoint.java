@@ -2,9 +2,9 @@ package dev.mqttdq.api.actuator;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.api.ConfigurationStates;
+import dev.mqttdq.api.Overview;
+import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.rest.BridgesController;
-import dev.mqttdq.api.rest.Overview;
-import dev.mqttdq.api.rest.Paging;
 import dev.mqttdq.api.security.AuditLog;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.UnknownBridgeException;

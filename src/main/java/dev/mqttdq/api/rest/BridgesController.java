@@ -1,6 +1,8 @@
 package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.ConfigurationStates;
+import dev.mqttdq.api.Overview;
+import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.bridge.BridgeOperations;

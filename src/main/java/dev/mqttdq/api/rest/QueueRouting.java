@@ -1,5 +1,6 @@
 package dev.mqttdq.api.rest;
 
+import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.QueueNode;

@@ -2,6 +2,7 @@ package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.ApiErrors;
 import dev.mqttdq.api.ConfigurationStates;
+import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.AuditLog;
 import dev.mqttdq.config.Configuration;

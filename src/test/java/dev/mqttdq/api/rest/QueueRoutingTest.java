@@ -3,6 +3,7 @@ package dev.mqttdq.api.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.api.FakeQueues;
+import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.placement.Instances.Answer;

@@ -1,4 +1,4 @@
-package dev.mqttdq.api.rest;
+package dev.mqttdq.api;
 
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.PageMeta;
@@ -31,7 +31,7 @@ public record Paging(int limit, String after) {
      *
      * @throws ResponseStatusException if they are invalid
      */
-    static Paging asked(@Nullable String limit, int defaultLimit, @Nullable String cursor) {
+    public static Paging asked(@Nullable String limit, int defaultLimit, @Nullable String cursor) {
         int number = limit == null ? defaultLimit : limit.matches("\\d{1,5}") ? Integer.parseInt(limit) : 0;
         if (limit != null && (number < 1 || number > MAX_LIMIT)) {
             throw new ResponseStatusException(
@@ -54,9 +54,9 @@ public record Paging(int limit, String after) {
     }
 
     /** @param cursor null on the last page */
-    record Page<T>(List<T> items, @Nullable String cursor) {
+    public record Page<T>(List<T> items, @Nullable String cursor) {
 
-        PageMeta meta(List<FailedNode> failed) {
+        public PageMeta meta(List<FailedNode> failed) {
             return new PageMeta(cursor != null, cursor, failed);
         }
     }
@@ -65,7 +65,7 @@ public record Paging(int limit, String after) {
      * @param all sorted by name
      * @param more whether further items exist beyond these
      */
-    <T> Page<T> select(List<T> all, Function<T, String> name, boolean more) {
+    public <T> Page<T> select(List<T> all, Function<T, String> name, boolean more) {
         List<T> following =
                 all.stream().filter(one -> name.apply(one).compareTo(after) > 0).toList();
         List<T> part = following.stream().limit(limit).toList();

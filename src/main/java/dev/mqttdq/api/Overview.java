@@ -1,7 +1,6 @@
-package dev.mqttdq.api.rest;
+package dev.mqttdq.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.cluster.view.ClusterView;
 import dev.mqttdq.config.ConfigurationState;
