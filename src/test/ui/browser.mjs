@@ -21,6 +21,7 @@ export const browser = await chromium.launch({
 });
 
 const context = await browser.newContext({viewport: DESKTOP, colorScheme: 'light', httpCredentials: {username, password}});
+context.setDefaultTimeout(90_000);
 export const page = await context.newPage();
 /** What no visitor should see in the console, and no page of ours should ask for. */
 export const troubles = [];

@@ -16,12 +16,20 @@ async function seesTheWarningAndTheRoute() {
   await look('overview');
 }
 
-async function seesTheWrongPasswordOnce() {
-  await page.locator('a.row').click();
-  await page.getByText('as user site-7').waitFor();
-  await page.locator('.reason').getByText(/refused with 135/).waitFor();
-  assert.equal(await page.getByText(/refused with 135/).count(), 1);
+/** @param {string} file */
+async function correctsTheWrongPassword(file) {
+  const advice = page.getByText(/Wrong user name or password: correct the credentials in remotes.cloud/);
+  for (const bridge of ['up', 'down']) {
+    await page.goto(`${address}/ui/#/bridges/${bridge}`);
+    await page.getByRole('heading', {name: bridge, exact: true}).waitFor();
+    await page.getByText('as user site-7').waitFor();
+    await advice.waitFor();
+    assert.equal(await page.getByText(/refused with 135/).count(), 1);
+  }
   await look('password');
+  appendFileSync(file, 'remotes.cloud.password = right\n');
+  await page.locator('.pill.ok').waitFor();
+  assert.equal(await advice.count(), 0);
 }
 
 /** @param {string} name */
@@ -72,7 +80,7 @@ try {
   const file = await stage('newcomer');
   await page.goto(`${address}/ui/`);
   await seesTheWarningAndTheRoute();
-  await seesTheWrongPasswordOnce();
+  await correctsTheWrongPassword(file);
   await followsTheGuide(file);
   await predictsTheRules();
   assert.deepEqual(troubles, []);

@@ -73,7 +73,8 @@ export function useConfiguration(open) {
     }
   }, [base, tree]);
 
-  const preview = useCallback(() => ask(api.preview), [ask]);
+  // At a slow service, dry runs of outdated drafts would queue up ahead of the current one.
+  const preview = useCallback(() => ask((...request) => latest.current === tree ? api.preview(...request) : null), [ask]);
   const save = useCallback(() => ask(api.replace), [ask]);
 
   useEffect(() => {

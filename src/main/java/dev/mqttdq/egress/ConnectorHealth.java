@@ -46,7 +46,8 @@ final class ConnectorHealth {
     }
 
     void disconnected(RemoteException reason) {
-        cannotConnect(session.describe(reason));
+        Cause cause = reason.refusesCredentials() ? Cause.CREDENTIALS_REFUSED : Cause.DISCONNECTED;
+        connectionProblem = new DeliveryProblem(cause, session.describe(reason));
         moving = false;
     }
 

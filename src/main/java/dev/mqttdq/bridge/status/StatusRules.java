@@ -7,6 +7,7 @@ import dev.mqttdq.egress.ConnectorSnapshot.Status;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
 import dev.mqttdq.egress.flow.Bottleneck;
+import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.mqtt.client.LinkWarning;
 import dev.mqttdq.store.DropReason;
@@ -88,6 +89,10 @@ public final class StatusRules {
             return warning.advice();
         }
         DeliveryProblem error = error(finding, bridge);
+        if (finding == Finding.NONE_CONNECTED && error != null && error.cause() == Cause.CREDENTIALS_REFUSED) {
+            boolean local = BrokerSettings.LOCAL.equals(bridge.remote());
+            return SourceWarning.credentialsAdvice(local ? BrokerSettings.LOCAL : "remotes." + bridge.remote());
+        }
         if (error != null && error.cause() == Cause.CLIENT_ID_CONFLICT) {
             return "Check the broker's log for this client ID, and give each site its own clientid_prefix";
         }
@@ -276,6 +281,7 @@ public final class StatusRules {
         return switch (finding) {
             case TASK_FAILED -> warning(bridge, BridgeWarnings.TASK_FAILED);
             case MULTIPLE_RECEIVERS -> warning(bridge, BridgeWarnings.MULTIPLE_RECEIVERS);
+            case LOCAL_DISCONNECTED -> warning(bridge, SourceMonitor.Kind.CREDENTIALS_REFUSED.label());
             case SOURCE_WARNING -> sourceWarning(bridge);
             default -> null;
         };

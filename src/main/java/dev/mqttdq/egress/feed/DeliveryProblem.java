@@ -13,6 +13,8 @@ public record DeliveryProblem(Cause cause, String text) {
         /** The first connection attempt has not ended. */
         NOT_CONNECTED_YET,
         DISCONNECTED,
+        /** The broker refuses the user name, password, token or certificate in its CONNACK. */
+        CREDENTIALS_REFUSED,
         /** The remote responds to a message with an error. */
         REJECTED,
         /** Another client uses the same client ID. */

@@ -263,6 +263,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         grants.suspend();
         String conflict = supervisor.clientIdConflict();
         checks.clientIdConflict(conflict);
+        checks.disconnected(reason);
         endRound();
         String problem = Objects.requireNonNullElse(conflict, supervisor.describe(reason));
         publishState(false, false, phase.isDrained() ? null : problem);

@@ -4,9 +4,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.MqttFrameDecoder;
-import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
-import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.mqtt.transport.Causes;
 import dev.mqttdq.mqtt.transport.TlsClient;
 import io.netty.channel.Channel;
@@ -141,9 +139,7 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
             events.accepted(connack);
         } else {
             abort();
-            String reason =
-                    code >= ReasonCodes.FIRST_ERROR ? ReasonCodes.describe(code) : ReasonCodes.describeLegacy(code);
-            events.rejected(code, new RemoteException(Reason.REASON_CODE, "connection refused with " + reason));
+            events.rejected(code, RemoteException.connectRefused(code));
         }
     }
 

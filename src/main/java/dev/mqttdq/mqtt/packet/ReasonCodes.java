@@ -89,6 +89,11 @@ public final class ReasonCodes {
         return code == 1 || code == 0x84;
     }
 
+    /** Whether a CONNACK of any version refuses the credentials. mosquitto calls a wrong password "not authorized". */
+    static boolean refusesCredentials(int code) {
+        return code == 4 || code == 5 || code == 0x86 || code == 0x87;
+    }
+
     /** Whether a CONNACK of any version refuses the client ID. */
     public static boolean isInvalidClientId(int code) {
         return code == 2 || code == 0x85;

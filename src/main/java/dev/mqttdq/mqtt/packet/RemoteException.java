@@ -39,6 +39,7 @@ public class RemoteException extends RuntimeException {
         REAUTHENTICATION,
         SESSION_CHECK,
         NOT_LISTENING,
+        CREDENTIALS_REFUSED,
         UNANSWERED_CONNECT
     }
 
@@ -69,6 +70,17 @@ public class RemoteException extends RuntimeException {
                 ? null
                 : new RemoteException(
                         Reason.REASON_CODE, code, "refused with " + ReasonCodes.describe(code), Kind.OTHER);
+    }
+
+    /** The broker sent a CONNACK with an error code. */
+    public static RemoteException connectRefused(int code) {
+        String cause = code >= ReasonCodes.FIRST_ERROR ? ReasonCodes.describe(code) : ReasonCodes.describeLegacy(code);
+        Kind kind = ReasonCodes.refusesCredentials(code) ? Kind.CREDENTIALS_REFUSED : Kind.OTHER;
+        return new RemoteException(Reason.REASON_CODE, 0, "connection refused with " + cause, kind);
+    }
+
+    public boolean refusesCredentials() {
+        return kind == Kind.CREDENTIALS_REFUSED;
     }
 
     /** The broker sent DISCONNECT. */

@@ -8,6 +8,7 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.SharedSubscriptionProbe;
 import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
 
     /** @param sessionExpected whether the broker had a session for this client ID */
     public void connected(Connack connack, boolean sessionExpected) {
+        monitor.clear(Kind.CREDENTIALS_REFUSED);
         BrokerSettings source = subscription.source();
         if (sessionExpected && !source.sessionExpiry().isZero() && !connack.sessionPresent()) {
             monitor.countLostSession();
@@ -77,6 +79,16 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                                         : "QoS 2 messages arrive as QoS 1"),
                 "Raise the broker's maximum QoS, or accept it with %s.subscribe_qos = %d"
                         .formatted(source.key(), granted.value()));
+    }
+
+    public void disconnected(RemoteException reason) {
+        if (reason.refusesCredentials()) {
+            monitor.credentialsRefused(
+                    String.valueOf(reason.getMessage()),
+                    SourceWarning.credentialsAdvice(subscription.source().key()));
+        } else {
+            monitor.clear(Kind.CREDENTIALS_REFUSED);
+        }
     }
 
     /** @param conflict null if there is none */

@@ -21,6 +21,7 @@ public final class SourceMonitor {
     /** In order of severity. An event expires; any other warning stays until it is cleared. */
     public enum Kind implements Labelled {
         CLIENT_ID_CONFLICT(false),
+        CREDENTIALS_REFUSED(false),
         SITE_CONFLICT(true),
         SHARED_SESSION_BLOCKED(false),
         SESSION_LOST(true),
@@ -119,6 +120,11 @@ public final class SourceMonitor {
     /** Shows that a message was dropped; the caller logs it. */
     public void messageDiscarded(String message, String advice) {
         show(Kind.MESSAGE_DISCARDED, true, message, advice);
+    }
+
+    /** The connection logs the refusal, and being disconnected already degrades the status. */
+    void credentialsRefused(String message, String advice) {
+        show(Kind.CREDENTIALS_REFUSED, false, message, advice);
     }
 
     /** Not logged, because it is the normal state with most brokers. */

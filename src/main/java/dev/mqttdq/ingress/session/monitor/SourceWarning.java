@@ -13,4 +13,10 @@ public record SourceWarning(String kind, String message, String advice, boolean 
     public boolean reportsClientIdConflict() {
         return kind.equals(SourceMonitor.Kind.CLIENT_ID_CONFLICT.label());
     }
+
+    /** @param section of the broker that has refused the credentials, such as {@code remotes.cloud} */
+    public static String credentialsAdvice(String section) {
+        return "Wrong user name or password: correct the credentials in " + section
+                + ". If they are right, allow this client at the broker";
+    }
 }
