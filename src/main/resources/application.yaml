@@ -94,7 +94,8 @@ logging:
     org.apache: warn
     # The clients log every retry. The engine reports each lasting failure once, with its remedy.
     org.apache.kafka: "off"
-    # Spring Integration logs the adapter's start under this name.
+    # Spring Integration logs each adapter's start under these names.
     dev.mqttdq.ingress.IngressAdapter: warn
+    dev.mqttdq.ingress.ListenerAdapter: warn
     # The response already reports an invalid request; logging it would let any client flood the log.
     org.springframework.web.servlet.mvc.support.DefaultHandlerExceptionResolver: error
