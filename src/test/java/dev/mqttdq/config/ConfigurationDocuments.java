@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import tools.jackson.databind.SerializationFeature;
@@ -82,7 +83,12 @@ final class ConfigurationDocuments {
     private record ServiceProperty(String name, Class<?> type, String defaultText, String description) {
 
         static ServiceProperty of(String name, RecordComponent component) {
-            DefaultValue byDefault = component.getAnnotation(DefaultValue.class);
+            DefaultValue byDefault = Stream.of(
+                            component.getDeclaringRecord().getConstructors()[0].getParameters())
+                    .filter(parameter -> parameter.getName().equals(component.getName()))
+                    .findFirst()
+                    .orElseThrow()
+                    .getAnnotation(DefaultValue.class);
             return new ServiceProperty(
                     name,
                     component.getType(),
