@@ -65,25 +65,8 @@ spec:
       {{- if not .Values.serviceAccount.create }}
       serviceAccountName: {{ include "mqtt-dq.serviceAccountName" . }}
       {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
-      {{- end }}
-      {{- with .Values.affinity.nodeAffinity }}
-      affinity:
-        nodeAffinity:
-          {{- toYaml . | nindent 10 }}
+      {{- with include "mqtt-dq.hookScheduling" . | trim }}
+      {{- nindent 6 . }}
       {{- end }}
       securityContext:
         {{- toYaml .Values.podSecurityContext | nindent 8 }}
@@ -160,5 +143,29 @@ spec:
         {{- range $volumes }}
         - {{ toJson . }}
         {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The Jobs and the test pod run on the nodes that the service may use. */}}
+{{- define "mqtt-dq.hookScheduling" -}}
+{{- with .Values.nodeSelector }}
+nodeSelector:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.imagePullSecrets }}
+imagePullSecrets:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ . }}
+{{- end }}
+{{- with .Values.affinity.nodeAffinity }}
+affinity:
+  nodeAffinity:
+    {{- toYaml . | nindent 4 }}
 {{- end }}
 {{- end }}

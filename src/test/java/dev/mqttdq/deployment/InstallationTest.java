@@ -97,6 +97,20 @@ class InstallationTest {
                         .isEqualTo("mqtt-dq"));
     }
 
+    @Test
+    void schedulesTheTestPodLikeTheService() throws IOException {
+        installation()
+                .set("nodeSelector.pool", "edge")
+                .set("tolerations[0].key", "edge")
+                .set("priorityClassName", "high")
+                .call();
+
+        Object pod = at(Manifest.parse(release().at("/hooks/0/manifest").asString()), "Pod/mqtt-dq-test", "spec");
+        assertThat(at(pod, "nodeSelector", "pool")).isEqualTo("edge");
+        assertThat(at(pod, "tolerations", 0, "key")).isEqualTo("edge");
+        assertThat(at(pod, "priorityClassName")).isEqualTo("high");
+    }
+
     /** What Helm notes of a release: JSON, compressed, in Base64, inside of Protocol Buffers. */
     private JsonNode release() throws IOException {
         Matcher note = COMPRESSED.matcher(String.join("", writes("POST " + SECRETS + " ")));
