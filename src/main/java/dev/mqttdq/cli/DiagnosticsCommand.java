@@ -49,7 +49,9 @@ final class DiagnosticsCommand implements Runnable {
     public void run() {
         Path file = output != null
                 ? output
-                : Path.of("mqtt-dq-diagnostics-" + Instant.now().toString().replaceAll("[-:]|\\.\\d+", "") + ".zip");
+                : defaultDirectory()
+                        .resolve("mqtt-dq-diagnostics-"
+                                + Instant.now().toString().replaceAll("[-:]|\\.\\d+", "") + ".zip");
         byte[] archive;
         List<String> parts = new ArrayList<>();
         // Read completely first, so that a failure leaves no damaged file.
@@ -71,6 +73,11 @@ final class DiagnosticsCommand implements Runnable {
         } else {
             terminal.out().println("Wrote " + file + ": " + String.join(", ", parts));
         }
+    }
+
+    /** The working directory of a container is read-only. */
+    private static Path defaultDirectory() {
+        return Path.of(Files.isWritable(Path.of(".")) ? "" : System.getProperty("java.io.tmpdir"));
     }
 
     private static void write(Path file, byte[] archive) {
