@@ -1,22 +1,27 @@
-# docker build -t mqtt-dq:0.6.0 .   after packaging/release
-FROM eclipse-temurin:17-jre-noble AS layers
+# docker build -t mqtt-dq:0.6.0 .
+# With --build-arg PREBUILT=true, the build uses target/mqtt-dq.jar instead of compiling the sources.
+FROM docker.io/library/maven:3.9-eclipse-temurin-17 AS build
+ARG PREBUILT=false
 WORKDIR /build
-COPY target/mqtt-dq.jar mqtt-dq.jar
-RUN java -Djarmode=tools -jar mqtt-dq.jar extract --layers --destination extracted
+COPY . .
+RUN if [ "$PREBUILT" != true ]; then rm -rf target && mvn -B -q compile jar:jar spring-boot:repackage@repackage; fi \
+    && java -Djarmode=tools -jar target/mqtt-dq.jar extract --layers --destination extracted
 
-FROM eclipse-temurin:17-jre-noble
+FROM docker.io/library/eclipse-temurin:17-jre-noble
+# A new volume inherits this owner. Platforms that assign an arbitrary user ID put it in group 0.
+RUN install -d -o 10001 -g 0 -m 0770 /data
 WORKDIR /app
-# From what seldom changes to what always does.
-COPY --from=layers /build/extracted/dependencies/ ./
-COPY --from=layers /build/extracted/snapshot-dependencies/ ./
-COPY --from=layers /build/extracted/application/ ./
-# The classes that a start loads, ready to be mapped into memory. Valid for exactly these jars and this Java: it is made
-# here, after the last COPY. A context that exits when it is refreshed opens no port, queue or connection.
+COPY packaging/image/usr/local/bin/mqtt-dq /usr/local/bin/
+# The layers that change least come first.
+COPY --from=build /build/extracted/dependencies/ ./
+COPY --from=build /build/extracted/snapshot-dependencies/ ./
+COPY --from=build /build/extracted/application/ ./
+# The CDS archive is valid for exactly these jars and this Java. This start opens no port, queue or connection.
 RUN java -Xlog:cds=error -XX:ArchiveClassesAtExit=mqtt-dq.jsa -Dspring.context.exit=onRefresh -jar mqtt-dq.jar \
-    && test -s mqtt-dq.jsa
-# Owned by the user below, which a new volume mounted there takes over.
-RUN install -d -o 10001 -g 10001 -m 0750 /data
+    && test -s mqtt-dq.jsa && rm -rf data && chmod 0755 /usr/local/bin/mqtt-dq
+# Without the two MALLOC settings, glibc keeps the freed buffers of large messages, separately for each thread.
+ENV MQTT_DQ_DATA_DIR=/data MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=1048576
 USER 10001:10001
 VOLUME /data
 EXPOSE 8080 8081
-ENTRYPOINT ["java", "-XX:SharedArchiveFile=mqtt-dq.jsa", "-XX:+ExitOnOutOfMemoryError", "-Dmqtt-dq.data-dir=/data", "-jar", "mqtt-dq.jar"]
+ENTRYPOINT ["java", "-XX:SharedArchiveFile=mqtt-dq.jsa", "-XX:+ExitOnOutOfMemoryError", "-Dimage.data-dir=/data", "-jar", "mqtt-dq.jar"]

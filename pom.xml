@@ -938,7 +938,7 @@
             <configuration>
               <from>
                 <!-- That of the Dockerfile. -->
-                <image>eclipse-temurin:17-jre-noble</image>
+                <image>docker.io/library/eclipse-temurin:17-jre-noble</image>
               </from>
               <to>
                 <image>mqtt-dq:${project.version}</image>
@@ -947,8 +947,13 @@
                 <mainClass>${start-class}</mainClass>
                 <jvmFlags>
                   <jvmFlag>-XX:+ExitOnOutOfMemoryError</jvmFlag>
-                  <jvmFlag>-Dmqtt-dq.data-dir=/data</jvmFlag>
+                  <jvmFlag>-Dimage.data-dir=/data</jvmFlag>
                 </jvmFlags>
+                <environment>
+                  <MQTT_DQ_DATA_DIR>/data</MQTT_DQ_DATA_DIR>
+                  <MALLOC_ARENA_MAX>2</MALLOC_ARENA_MAX>
+                  <MALLOC_MMAP_THRESHOLD_>1048576</MALLOC_MMAP_THRESHOLD_>
+                </environment>
                 <workingDirectory>/app</workingDirectory>
                 <user>10001:10001</user>
                 <ports>
@@ -965,6 +970,15 @@
                   <org.opencontainers.image.licenses>Apache-2.0</org.opencontainers.image.licenses>
                 </labels>
               </container>
+              <extraDirectories>
+                <paths>packaging/image</paths>
+                <permissions>
+                  <permission>
+                    <file>/usr/local/bin/mqtt-dq</file>
+                    <mode>755</mode>
+                  </permission>
+                </permissions>
+              </extraDirectories>
             </configuration>
           </plugin>
         </plugins>

@@ -212,8 +212,8 @@ resources:
     # Memory that the scheduler reserves.
     memory: 512Mi
   limits:
-    # Memory limit. With the default jvmOptions, the heap can use 60% of it.
-    memory: 512Mi
+    # Memory limit. With the default jvmOptions, the heap can use 60% of it. Below 640Mi, large messages can exhaust the rest.
+    memory: 768Mi
 
 # Meets the Restricted Pod Security Standard. The user ID matches the image.
 podSecurityContext:

@@ -118,7 +118,7 @@ spec:
             readOnlyRootFilesystem: true
           resources:
             limits:
-              memory: 512Mi
+              memory: 768Mi
             requests:
               cpu: 250m
               memory: 512Mi

@@ -3,6 +3,8 @@ package dev.mqttdq;
 import dev.mqttdq.cli.CommandLine;
 import dev.mqttdq.config.reload.ConfigMapStartup;
 import dev.mqttdq.config.source.SecretFiles;
+import dev.mqttdq.host.ImageDataDirectory;
+import dev.mqttdq.host.JournalPriorities;
 import java.security.Security;
 import java.util.function.LongSupplier;
 import org.springframework.boot.SpringApplication;
@@ -43,7 +45,7 @@ public class MqttDqApplication {
             Security.setProperty("networkaddress.cache.ttl", "0");
             Security.setProperty("networkaddress.cache.negative.ttl", "0");
             SpringApplication application = new SpringApplication(MqttDqApplication.class);
-            application.addListeners(new ConfigMapStartup());
+            application.addListeners(new ConfigMapStartup(), new ImageDataDirectory(), new JournalPriorities());
             application.setApplicationContextFactory(new ServiceContext.Factory());
             application.run(args);
         }

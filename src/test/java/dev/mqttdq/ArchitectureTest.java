@@ -69,7 +69,7 @@ class ArchitectureTest {
             List.of("bridge", "queues"),
             List.of("cluster", "listener"),
             List.of("verify", "traffic", "fleet"),
-            List.of("api", "cli"));
+            List.of("api", "cli", "host"));
 
     /**
      * Sub-packages whose classes are public only for their neighbours. Other top-level packages may use just the listed classes.

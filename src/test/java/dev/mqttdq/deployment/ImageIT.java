@@ -1,132 +1,230 @@
 package dev.mqttdq.deployment;
 
-import static dev.mqttdq.deployment.Manifest.at;
+import static dev.mqttdq.deployment.Script.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.testkit.Ports;
+import com.github.dockerjava.api.model.Bind;
+import dev.mqttdq.manual.ManualPage;
+import dev.mqttdq.testkit.MessageLog;
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.StatusApi;
+import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.TcpProxy;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
 
-/**
- * What can be said of the image where no container engine runs. The steps of the Dockerfile take half a minute and want
- * the packaged jar and, as in a build of an image, root: {@code mvn test -Dtest=ImageIT -Dimage.jar=target/mqtt-dq.jar}.
- */
+/** The Dockerfile's image and compose.yaml under podman. */
+@InContainerSandbox
 class ImageIT {
 
-    private static final String HEALTH = "/actuator/health";
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
+    private static final String STARTED = "Web UI and REST API at";
+    private static final int BACKLOG = 500;
 
-    private final HttpClient http = HttpClient.newHttpClient();
+    private static String image;
 
-    @Test
-    void runsAsTheUserThatTheManifestsName() throws IOException {
-        Object set =
-                at(Manifest.parse(Files.readString(Path.of("k8s", "base", "statefulset.yaml"))), "StatefulSet/mqtt-dq");
-        Object pod = at(set, "spec", "template", "spec", "securityContext");
+    private final StatusApi status = new StatusApi(8080);
+    private final ManualPage manual = ManualPage.read(Path.of("docs/install/container.md"));
 
-        assertThat(dockerfile().last("USER").arguments()).isEqualTo(at(pod, "runAsUser") + ":" + at(pod, "runAsGroup"));
+    @AutoClose
+    private final Mosquitto local = Mosquitto.started();
+
+    @AutoClose
+    private final Mosquitto cloud = Mosquitto.started();
+
+    @AutoClose
+    private final TcpProxy link = TcpProxy.to(cloud);
+
+    @BeforeAll
+    static void buildAndLoadTheReleaseArchive(@TempDir Path directory) throws IOException {
+        image = "mqtt-dq:" + VersionTest.projectVersion();
+        run("""
+                packaging/image-archive "$1" "$(dpkg --print-architecture)" "$2"
+                podman untag "mqtt-dq:$1"
+                podman load -i "$2"
+                """, VersionTest.projectVersion(), directory.resolve("image.tar"));
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "image.jar", matches = ".+")
-    void startsFromItsCdsArchiveDrainsByItsHookAndWritesOnlyToItsDataDirectory(@TempDir Path directory)
-            throws Exception {
-        openToOthers(directory);
-        Path jar = Path.of(System.getProperty("image.jar"));
-        ImageBuild image = new ImageBuild(directory, jar).run(dockerfile());
-        List<Path> before = files(image.workDir());
-        Path log = Files.createDirectories(Path.of("target", "service-logs")).resolve("image.log");
-        int management = Ports.free();
+    void keepsTheBacklogInTheConfiguredDirectoryAcrossAKillAndANewContainer() throws IOException {
+        run("install -d -o 10001 /run/queue");
+        try (GenericContainer<?> service = service("/run/queue:/srv/queue").withEnv("MQTT_DQ_DATA_DIR", "/srv/queue")) {
+            queueABacklogAndKill(service);
+            service.start();
 
-        Process service = start(image, log, entrypoint(image, management));
+            assertBacklogArrives();
+            assertThat(service.getLogs()).doesNotContain("#data-directory");
+        }
+    }
+
+    @Test
+    void staysOnABacklogInTheDefaultDirectoryUntilItIsMoved() throws IOException {
+        run("install -d -o 10001 /run/moved");
+        try (GenericContainer<?> service = service("earlier:/data", "/run/moved:/srv/queue")) {
+            queueABacklogAndKill(service);
+            service.withEnv("MQTT_DQ_DATA_DIR", "/srv/queue").start();
+            assertThat(exec(service, "mqtt-dq status || true"))
+                    .contains("the data directory stays /data until you move its content to /srv/queue");
+
+            run(
+                    "podman rename \"$1\" mqtt-dq\n" + documented("docker stop").replace("docker ", "podman "),
+                    service.getContainerId());
+            service.stop();
+            service.start();
+
+            assertBacklogArrives();
+            assertThat(service.getLogs()).contains("messages in /srv/queue").doesNotContain("#data-directory");
+        }
+    }
+
+    @Test
+    void runsAsAnArbitraryUserOnAReadOnlyRoot() throws IOException {
+        try (GenericContainer<?> service = service("arbitrary:/data")
+                .withTmpFs(Map.of("/tmp", "rw,mode=1777"))
+                .withCreateContainerCmdModifier(command ->
+                        command.withUser("1000680000:0").getHostConfig().withReadonlyRootfs(true))) {
+            queueABacklogAndKill(service);
+            service.start();
+
+            assertBacklogArrives();
+            assertThat(exec(service, "cat /proc/1/maps")).contains("mqtt-dq.jsa");
+            assertThat(exec(service, "mqtt-dq diagnostics")).startsWith("Wrote /tmp/mqtt-dq-diagnostics-");
+            assertThat(run("podman stop -t 60 $1 >/dev/null; podman wait $1", service.getContainerId()))
+                    .isEqualTo("143\n");
+        }
+    }
+
+    @Test
+    void namesAUserWithoutAccessByNumber() throws IOException {
+        assertThat(run("! podman run --rm --passwd=false --network none --user 4711:4711 -v denied:/data $1", image))
+                .contains("change the owner to '4711'");
+    }
+
+    @Test
+    void warnsAboutEphemeralStorageAndTooLittleMemory() throws IOException {
+        try (GenericContainer<?> service = service().withEnv("MQTT_DQ_BRIDGES_UP_QUEUE_BASE_DIR", "/var/tmp/queue")) {
+            service.withEnv("JAVA_TOOL_OPTIONS", "-XX:MaxRAMPercentage=95").start();
+
+            await().untilAsserted(() -> assertThat(service.getLogs()).contains("raise its memory limit"));
+            assertThat(exec(service, "mqtt-dq status || true"))
+                    .contains("/data is on an anonymous volume", "/var/tmp/queue is on the container's own layer");
+        }
+    }
+
+    /** Builds the last commit. The local Maven repository substitutes for the network. */
+    @Test
+    void buildsFromACleanClone(@TempDir Path clone) throws IOException {
+        String output = run("""
+                git clone -q . "$1"
+                echo --offline --legacy-local-repository >"$1/.mvn/maven.config"
+                podman build -v "$HOME/.m2/repository:/root/.m2/repository:O" -t from-source "$1"
+                podman run --rm --network none from-source version
+                podman rmi from-source
+                """, clone);
+
+        assertThat(output).contains("\nmqtt-dq " + VersionTest.projectVersion());
+    }
+
+    @Test
+    void composeKeepsMessagesInBothVolumes(@TempDir Path directory) throws IOException {
+        Path config = Files.writeString(directory.resolve("bridges.conf"), """
+                defaults = v2
+                remotes.cloud.server = "mosquitto:1883"
+                bridges.up { remote = cloud, filter_topic = "devices/#", remote_topic = "cloud/${topic}" }
+                """);
         try {
-            await("health answers").atMost(Duration.ofMinutes(2)).until(() -> answers(service, management));
+            composeUp();
+            compose(documented("docker compose exec").replace("bridges.conf", config.toString()));
+            await().atMost(START_TIMEOUT)
+                    .untilAsserted(() -> compose("docker compose exec -T mqtt-dq mqtt-dq verify up devices/test"));
+            compose("""
+                    mosquitto_sub -c -i reader -q 1 -t 'cloud/#' -E
+                    docker compose exec -T mqtt-dq mqtt-dq pause up
+                    seq 500 | mosquitto_pub -q 1 -t devices/a -l
+                    docker compose stop mqtt-dq
+                    seq 501 2000 | mosquitto_pub -q 1 -t devices/a -l
+                    docker compose down
+                    """);
+            composeUp();
+            compose("docker compose exec -T mqtt-dq mqtt-dq resume up");
 
-            assertThat(mappedFiles(service)).contains("mqtt-dq.jsa");
-            assertThat(start(image, log, hook(management)).waitFor()).isZero();
-            assertThat(files(image.workDir())).isEqualTo(before);
-            service.destroy();
-            assertThat(service.waitFor()).isEqualTo(143);
+            assertThat(run("mosquitto_sub -c -i reader -q 1 -t 'cloud/#' -C 2000 -W 120"))
+                    .isEqualTo(run("seq 2000"));
         } finally {
-            service.destroyForcibly();
-        }
-        assertThat(log).content().contains("Web UI and REST API", "not leaving: not in Kubernetes");
-    }
-
-    /** Something that runs in the container, as the image's user. */
-    private static Process start(ImageBuild image, Path log, List<String> program) throws IOException {
-        String[] user = dockerfile().last("USER").arguments().split(":", 2);
-        List<String> command =
-                new ArrayList<>(List.of("setpriv", "--reuid=" + user[0], "--regid=" + user[1], "--clear-groups"));
-        command.addAll(program);
-        ProcessBuilder process = new ProcessBuilder(command)
-                .directory(image.workDir().toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        process.environment()
-                .putAll(Map.of("SPRING_SECURITY_USER_NAME", "ops", "SPRING_SECURITY_USER_PASSWORD", "secret"));
-        return process.start();
-    }
-
-    private static List<String> entrypoint(ImageBuild image, int management) throws IOException {
-        List<String> command =
-                new ArrayList<>(image.translate(dockerfile().last("ENTRYPOINT").array()));
-        command.addAll(List.of("--server.port=0", "--management.server.port=" + management));
-        return command;
-    }
-
-    /** The preStop hook of the manifests. */
-    @SuppressWarnings("unchecked")
-    private static List<String> hook(int management) throws IOException {
-        Object set =
-                at(Manifest.parse(Files.readString(Path.of("k8s", "base", "statefulset.yaml"))), "StatefulSet/mqtt-dq");
-        List<String> command = new ArrayList<>((List<String>)
-                at(set, "spec", "template", "spec", "containers", 0, "lifecycle", "preStop", "exec", "command"));
-        command.add("--port=" + management);
-        return command;
-    }
-
-    private boolean answers(Process service, int management) throws InterruptedException {
-        assertThat(service.isAlive()).isTrue();
-        try {
-            HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + management + HEALTH))
-                    .build();
-            return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() == 200;
-        } catch (IOException notYet) {
-            return false;
+            System.out.println(compose("docker compose logs; docker compose down --volumes"));
         }
     }
 
-    /** The archive is mapped only if the JVM found that it fits. */
-    private static String mappedFiles(Process service) throws IOException {
-        return Files.readString(Path.of("/proc", Long.toString(service.pid()), "maps"));
+    private void composeUp() throws IOException {
+        compose(documented("docker compose up"));
+        await().atMost(START_TIMEOUT)
+                .pollInterval(Duration.ofSeconds(3))
+                .untilAsserted(
+                        () -> assertThat(compose("docker compose logs mqtt-dq")).contains(STARTED));
     }
 
-    private static List<Path> files(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.sorted().toList();
+    /** Debian has Compose as a command of its own, whose exec needs Docker's client. */
+    private static String compose(String script) throws IOException {
+        return run("export COMPOSE_PROJECT_NAME=site SPRING_SECURITY_USER_PASSWORD=compose-secret\n"
+                + script.replace("docker compose exec -T mqtt-dq", "podman exec -i site_mqtt-dq_1")
+                        .replace("docker compose", "docker-compose"));
+    }
+
+    private String documented(String start) {
+        return manual.blocks("sh").stream()
+                .filter(block -> block.startsWith(start))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private GenericContainer<?> service(String... volumes) {
+        return new GenericContainer<>(image)
+                .withNetworkMode("host")
+                .withCreateContainerCmdModifier(command -> command.getHostConfig()
+                        .withBinds(Stream.of(volumes).map(Bind::parse).toList()))
+                .withEnv("SPRING_SECURITY_USER_NAME", StatusApi.USERNAME)
+                .withEnv("SPRING_SECURITY_USER_PASSWORD", StatusApi.PASSWORD)
+                .withCommand(
+                        "--mqtt-dq.local.server=" + local.address(),
+                        "--mqtt-dq.remotes.cloud.server=" + link.address(),
+                        "--mqtt-dq.bridges.up.remote=cloud",
+                        "--mqtt-dq.bridges.up.filter-topic=devices/#",
+                        "--mqtt-dq.bridges.up.remote-topic=${topic}")
+                .waitingFor(Wait.forLogMessage("(?s).*" + STARTED + ".*", 1).withStartupTimeout(START_TIMEOUT));
+    }
+
+    /** Leaves the remote unreachable, and removes the container with its anonymous volumes. */
+    private void queueABacklogAndKill(GenericContainer<?> service) throws IOException {
+        service.start();
+        status.awaitOk("up");
+        link.refuse();
+        Publisher.publishAll(local, BACKLOG, 1, "devices/a");
+        status.await("up", stats -> stats.enqueue() == BACKLOG);
+        run("podman kill $1", service.getContainerId());
+        service.stop();
+    }
+
+    private void assertBacklogArrives() {
+        try (Subscriber subscriber = Subscriber.to(cloud, "devices/#")) {
+            link.accept();
+            MessageLog log = subscriber.awaitDistinct(BACKLOG);
+            assertThat(log.outOfOrder()).isEmpty();
         }
     }
 
-    private static void openToOthers(Path directory) throws IOException {
-        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
-    }
-
-    private static Dockerfile dockerfile() throws IOException {
-        return Dockerfile.read(Path.of("Dockerfile"));
+    private static String exec(GenericContainer<?> service, String script) throws IOException {
+        return run("podman exec $1 sh -ec \"$2\"", service.getContainerId(), script);
     }
 }

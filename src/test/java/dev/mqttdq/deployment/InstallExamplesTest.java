@@ -7,6 +7,7 @@ import com.marcnuri.helm.Helm;
 import dev.mqttdq.cli.CommandLine;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.manual.ManualPage;
+import dev.mqttdq.testkit.RequiresPrograms;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,18 +16,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.yaml.snakeyaml.Yaml;
 
 /** The examples of the installation pages fit the image and the chart. This needs neither Docker nor a cluster. */
 class InstallExamplesTest {
 
     private final ManualPage container = ManualPage.read(Path.of("docs/install/container.md"));
-    private final Object service = at(new Yaml().load(container.blocks("yaml").get(0)), "services", "mqtt-dq");
 
     @TempDir
     private Path directory;
@@ -51,42 +48,48 @@ class InstallExamplesTest {
     }
 
     @Test
-    void composeServiceFitsTheImageAndItsConfiguration() throws IOException {
+    void dockerRunFitsTheImageAndItsConfiguration() throws IOException {
         Dockerfile dockerfile = Dockerfile.read(Path.of("Dockerfile"));
-
-        assertThat(container.text()).contains("\ndocker build -t " + at(service, "image") + " .\n");
-        assertThat(strings("ports"))
-                .map(mapping -> mapping.substring(mapping.lastIndexOf(':') + 1))
-                .isEqualTo(dockerfile.last("EXPOSE").words());
-        assertThat(strings("volumes"))
-                .map(mount -> mount.split(":")[1])
-                .contains(dockerfile.last("VOLUME").arguments())
-                .anyMatch(target -> strings("command").contains("--config=" + target + "/bridges.conf"));
-        assertValid(container.blocks("hocon").get(0), variables());
-    }
-
-    @Test
-    void dockerRunMatchesTheComposeService() {
         String command = container.blocks("sh").stream()
                 .filter(block -> block.startsWith("docker run"))
                 .findFirst()
-                .orElseThrow()
-                .replace("$PWD", ".");
+                .orElseThrow();
 
         assertThat(command)
-                .contains(at(service, "image") + " " + String.join(" ", strings("command")))
-                .contains(strings("ports"))
-                .contains(strings("volumes"))
-                .contains(variables());
+                .contains(dockerfile.last("EXPOSE").words())
+                .contains(":" + dockerfile.last("VOLUME").arguments() + " ", "-e EMQXDQ_CLOUD_PASSWORD");
+        assertValid(container.blocks("hocon").get(0), Set.of("EMQXDQ_CLOUD_PASSWORD"));
     }
 
-    private List<String> strings(String key) {
-        return ((List<?>) at(service, key)).stream().map(String::valueOf).toList();
+    @Test
+    void composeConfiguresItsBrokerAsTheManualSays() throws IOException {
+        String recommended = ManualPage.read(Path.of("docs/install/local-broker.md"))
+                .blocks("conf")
+                .get(0);
+
+        assertThat(Files.readString(Path.of("packaging/compose/mosquitto.conf")))
+                .endsWith(recommended.replace(" 127.0.0.1", "").replace("/var/lib/mosquitto/", "/mosquitto/data/"));
     }
 
-    private Set<String> variables() {
-        return ((Map<?, ?>) at(service, "environment"))
-                .keySet().stream().map(String::valueOf).collect(Collectors.toSet());
+    @Test
+    @RequiresPrograms({"helm", "timeout"})
+    void localClusterGetsTheBuiltImageALoginAndTheConfiguration() throws IOException {
+        List<String> commands = ManualPage.read(Path.of("docs/install/kubernetes.md"))
+                .blocks("sh")
+                .get(0)
+                .lines()
+                .toList();
+        Path config = Files.writeString(directory.resolve("bridges.conf"), "local.server = \"broker:1883\"");
+        String render = commands.get(2).replace("helm install", "helm template").replace("bridges.conf", "\"$1\"");
+
+        Object resources = Manifest.parse(Script.run(render, config));
+
+        Object image = at(resources, "StatefulSet/mqtt-dq", "spec", "template", "spec", "containers", 0, "image");
+        assertThat(commands.subList(0, 2)).allMatch(command -> command.contains(" " + image + " "));
+        assertThat(at(resources, "Secret/mqtt-dq-login", "data", "password")).isNotNull();
+        assertThat(at(resources, "ConfigMap/mqtt-dq", "data", "bridges.conf"))
+                .asString()
+                .contains("broker:1883");
     }
 
     private void assertValid(String config, Set<String> variables) throws IOException {

@@ -70,24 +70,30 @@ class JibImageIT {
                         .toList());
         assertThat(config.get("Volumes").propertyNames())
                 .containsExactly(dockerfile.last("VOLUME").arguments());
+        assertThat(config.get("User").asString())
+                .isEqualTo(dockerfile.last("USER").arguments());
         assertThat(config.get("WorkingDir").asString())
                 .isEqualTo(dockerfile.last("WORKDIR").arguments());
         assertThat(Files.readString(Path.of("pom.xml")))
                 .contains("<image>" + dockerfile.last("FROM").arguments() + "</image>");
-        assertThat(entryPoint()).contains("java", "-Dmqtt-dq.data-dir=/data");
+        assertThat(entryPoint()).contains("java", "-Dimage.data-dir=/data");
         assertThat(config.at("/Labels/org.opencontainers.image.licenses").asString())
                 .isEqualTo("Apache-2.0");
     }
 
     @Test
     void containsOnlyTheService() throws IOException {
-        assertThat(names(root)).containsExactly("app");
+        assertThat(names(root)).containsExactly("app", "usr");
+        assertThat(root.resolve("usr/local/bin/mqtt-dq")).isExecutable();
         assertThat(names(root.resolve("app")))
                 .containsExactly("classes", "jib-classpath-file", "jib-main-class-file", "libs", "resources");
         assertThat(names(root.resolve("app/classes"))).containsExactly("META-INF", "api", "dev", "ui");
         assertThat(names(root.resolve("app/libs")))
                 .noneMatch(name -> name.contains("junit") || name.contains("hivemq"));
-        assertThat(config.path("Env")).isEmpty();
+        assertThat(config.path("Env"))
+                .map(JsonNode::asString)
+                .containsExactlyInAnyOrderElementsOf(
+                        Dockerfile.read(Path.of("Dockerfile")).last("ENV").words());
     }
 
     @Test

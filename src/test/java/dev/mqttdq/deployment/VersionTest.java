@@ -31,7 +31,7 @@ class VersionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"helm/mqtt-dq/Chart.yaml", "k8s", "Dockerfile", "docs/install"})
+    @ValueSource(strings = {"helm/mqtt-dq/Chart.yaml", "k8s", "Dockerfile", "compose.yaml", "docs/install"})
     void copiesMatchTheProjectVersion(String root) throws IOException {
         List<Path> files;
         try (Stream<Path> all = Files.walk(Path.of(root))) {

@@ -11,7 +11,7 @@ final class Images {
     /** The release that the upgrade test starts from, and its image tag: the last one with a substantially different chart. */
     static final String PREVIOUS = "a2d9aea";
 
-    /** Cheap starts, and the heap that the chart's memory limit would give. */
+    /** Cheap starts, and a small heap. */
     static final String JVM_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MaxRAM=512m";
 
     private final Path current = extract(Path.of("target/mqtt-dq.jar"), "current");

@@ -18,6 +18,14 @@ public record MemoryBudget(long heapBytes) {
     private static final long PARTITION_BYTES = 16 << 10;
     private static final long CONNECTION_BYTES = 8 << 10;
 
+    /** Classes, compiled code and thread stacks, as measured on Java 17. */
+    private static final long NATIVE_BYTES = 160 * MEGABYTE;
+
+    /** An estimate of the whole process with a full heap. Messages in both directions have a copy in direct buffers. */
+    public long processBytes() {
+        return heapBytes + 2 * bufferBytes() + NATIVE_BYTES;
+    }
+
     /** For all received messages that are not stored yet; outgoing messages get as much again. */
     public long bufferBytes() {
         return heapBytes / 8;

@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt.transport;
 
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.value.SecretText;
+import dev.mqttdq.file.SystemdUnit;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,10 +44,11 @@ final class ValidatedBundles extends DefaultSslBundleRegistry {
 
     private final List<Source> sources = new ArrayList<>();
     private final Map<String, Exception> failures = new ConcurrentSkipListMap<>();
+    private final SslProperties.Bundles all;
     private final long quietPolls;
 
     ValidatedBundles(SslProperties properties) {
-        SslProperties.Bundles all = properties.getBundle();
+        all = properties.getBundle();
         quietPolls = Math.max(1, all.getWatch().getFile().getQuietPeriod().toMillis() / POLL_MILLIS);
         all.getPem()
                 .forEach((name, pem) -> sources.add(new Source(
@@ -155,9 +157,18 @@ final class ValidatedBundles extends DefaultSslBundleRegistry {
                 active = loaded;
                 failures.remove(name);
             } catch (GeneralSecurityException | RuntimeException e) {
-                failures.put(name, new GeneralSecurityException(describe(e)));
+                failures.put(name, new GeneralSecurityException(describe(e) + sandboxAdvice(name)));
             }
         }
+    }
+
+    private String sandboxAdvice(String bundle) {
+        var jks = all.getJks().get(bundle);
+        boolean isToken =
+                jks != null && "PKCS11".equalsIgnoreCase(jks.getKeystore().getType());
+        return isToken && SystemdUnit.runsThisProcess()
+                ? "; for a TPM or another device, " + SystemdUnit.dropIn("PrivateDevices=no")
+                : "";
     }
 
     private static String describe(Exception failure) {

@@ -1,5 +1,6 @@
 package dev.mqttdq.store.disk.file;
 
+import dev.mqttdq.file.SystemdUnit;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
 import java.io.EOFException;
@@ -79,21 +80,35 @@ public final class DiskErrors {
             return noAccess(file);
         }
         if (io instanceof FileSystemException fs && fs.getReason() != null) {
-            return fs.getReason().startsWith("Read-only")
-                    ? "the file system is read-only: mount it writable, or choose another directory"
-                    : fs.getReason();
+            return fs.getReason().startsWith("Read-only") ? readOnly() : fs.getReason();
         }
         Throwable cause = io == null ? failure : io;
         return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
     }
 
+    private static String readOnly() {
+        if (SystemdUnit.runsThisProcess()) {
+            return "the file system is read-only for the service: if the disk is mounted writable, create the directory, "
+                    + SystemdUnit.dropIn("ReadWritePaths=<directory>");
+        }
+        return "the file system is read-only: mount it writable, or choose another directory";
+    }
+
     /** Names the nearest file or directory that exists, since that is the one with the wrong owner. */
     private static String noAccess(Path file) {
+        if (SystemdUnit.runsThisProcess() && file.startsWith("/home")) {
+            return "the service has no access to this home directory: check its owner, "
+                    + SystemdUnit.dropIn("ProtectHome=read-only and ReadWritePaths=<directory>");
+        }
         Path nearest = file.toAbsolutePath();
         while (Files.notExists(nearest) && nearest.getParent() != null) {
             nearest = nearest.getParent();
         }
         String user = System.getProperty("user.name");
+        if (user.equals("?")) {
+            // A container's user often has only a number.
+            user = owner(Path.of("/proc/self"));
+        }
         return "user '" + user + "' has no access to " + nearest + ", which belongs to '" + owner(nearest)
                 + "': change the owner to '" + user + "' (chown -R), or run the service as its owner";
     }

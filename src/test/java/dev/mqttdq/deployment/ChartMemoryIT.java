@@ -1,0 +1,104 @@
+package dev.mqttdq.deployment;
+
+import static dev.mqttdq.deployment.Manifest.at;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.RequiresPrograms;
+import dev.mqttdq.testkit.ServiceProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The peak resident memory with the chart's default JVM settings. The limit is compared, not enforced. */
+@Tag("system")
+@Tag("containers")
+@EnabledOnOs(OS.LINUX)
+@RequiresPrograms({"mosquitto", "mosquitto_pub"})
+class ChartMemoryIT {
+
+    /** Just below the largest message that the chart's default heap accepts. */
+    private static final int PAYLOAD_BYTES = 19_400_000;
+
+    private static final int HEAP_PERCENT = 60;
+    private static final int BURSTS = 3;
+    private static final int MESSAGES_PER_BURST = 16;
+
+    @TempDir
+    private Path directory;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"local", "listener"})
+    void burstsOfTheLargestMessagesFitTheMemoryLimit(String source) throws IOException {
+        Object container = at(
+                Manifest.parse(Files.readString(Path.of("k8s/base/statefulset.yaml"))),
+                "StatefulSet/mqtt-dq",
+                "spec",
+                "template",
+                "spec",
+                "containers",
+                0);
+        int limitMib = Integer.parseInt(
+                at(container, "resources", "limits", "memory").toString().replace("Mi", ""));
+        int listener = Ports.free();
+        Script.run("head -c $1 /dev/urandom >\"$2/payload\"", PAYLOAD_BYTES, directory);
+        try (Mosquitto local = Mosquitto.started();
+                Mosquitto cloud = Mosquitto.started();
+                ServiceProcess service = serviceLike(container, limitMib)
+                        .config("""
+                        defaults = v2
+                        local.server = "%s"
+                        remotes.cloud.server = "%s"
+                        bridges.up { source = %s, remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
+                        listener { address = "127.0.0.1", port = %d, allow_anonymous = true }
+                        listener.rules = [{ allow = true, publish = true, topics = ["devices/#"] }]
+                        """.formatted(local.address(), cloud.address(), source, listener))
+                        .start()) {
+            service.awaitReady().status().awaitOk("up");
+
+            for (int burst = 1; burst <= BURSTS; burst++) {
+                Script.run(
+                        "seq $1 | xargs -P $1 -I % mosquitto_pub -h 127.0.0.1 -p $2 -q 1 -t devices/% -f \"$3/payload\"",
+                        MESSAGES_PER_BURST, source.equals("local") ? local.port() : listener, directory);
+                int sent = burst * MESSAGES_PER_BURST;
+                await().atMost(Duration.ofMinutes(5))
+                        .until(() -> service.status().bridge("up").publish() >= sent);
+            }
+
+            int peakMib = Integer.parseInt(
+                    Script.run("awk '/VmHWM/ { printf \"%d\", $2 / 1024 }' /proc/$1/status", service.pid()));
+            System.out.printf("Peak RSS with source = %s: %d of %d MiB%n", source, peakMib, limitMib);
+            int budgetMib = (int) (new MemoryBudget(((long) limitMib << 20) * HEAP_PERCENT / 100).processBytes() >> 20);
+            assertThat(peakMib).isLessThan(budgetMib);
+            assertThat(budgetMib).isLessThan(limitMib);
+        }
+    }
+
+    private ServiceProcess.Builder serviceLike(Object container, int limitMib) throws IOException {
+        String jar = Path.of("target/mqtt-dq.jar").toAbsolutePath().toString();
+        ServiceProcess.Builder service = ServiceProcess.builder("chart-memory", directory.resolve("data"))
+                .program(List.of(ServiceProcess.java().get(0), "-XX:MaxRAM=" + limitMib + "m", "-jar", jar));
+        for (Object variable : (List<?>) at(container, "env")) {
+            String name = (String) at(variable, "name");
+            if (name.equals("JAVA_TOOL_OPTIONS")) {
+                service.env(name, (String) at(variable, "value"));
+            }
+        }
+        Dockerfile.read(Path.of("Dockerfile")).last("ENV").words().stream()
+                .filter(word -> word.startsWith("MALLOC_"))
+                .map(word -> word.split("="))
+                .forEach(variable -> service.env(variable[0], variable[1]));
+        return service;
+    }
+}
