@@ -22,12 +22,13 @@ import org.springframework.util.FileSystemUtils;
 final class DirectBench {
 
     private static final int MESSAGES = 50_000;
-    private static final int WARM_UP_TURNS = 4;
+
     private static final int SAMPLES = 2_000;
     private static final int CONNECTIONS = 10_000;
 
     private final Path directory;
     private final Mosquitto remote;
+    private int forwarded;
 
     private interface Step {
         void run() throws IOException;
@@ -62,7 +63,11 @@ final class DirectBench {
             service.status().awaitOk("up");
             DirectBench bench = new DirectBench(directory, remote);
             System.out.println(
-                    "| Publishers | In flight each | mqtt-dq, messages/s | mosquitto | Ratio |\n|---:|---:|---:|---:|---:|");
+                    "| Messages before | Publishers | In flight each | mqtt-dq, messages/s | mosquitto | Ratio |\n|---:|---:|---:|---:|---:|---:|");
+            bench.warmUp(port, 200_000);
+            bench.compare(port, peer.port(), 4, 100, turns);
+            // Until about here, the JIT compiler needs more processor time than the messages do.
+            bench.warmUp(port, 1_500_000);
             bench.compare(port, peer.port(), 4, 100, turns);
             bench.compare(port, peer.port(), 4, 20, turns);
             bench.compare(port, peer.port(), 1_000, 1, turns);
@@ -80,22 +85,27 @@ final class DirectBench {
         }
     }
 
+    private void warmUp(int port, int messages) throws Exception {
+        for (; forwarded < messages; forwarded += MESSAGES) {
+            rate(port, 4, 100);
+        }
+    }
+
     private void compare(int port, int peerPort, int publishers, int window, int turns) throws Exception {
         double[] own = new double[turns];
         double[] peer = new double[turns];
-        for (int turn = -WARM_UP_TURNS; turn < turns; turn++) {
-            own[Math.max(0, turn)] = rate(port, publishers, window);
-            if (turn >= 0) {
-                peer[turn] = rate(peerPort, publishers, window);
-            }
+        for (int turn = 0; turn < turns; turn++) {
+            own[turn] = rate(port, publishers, window);
+            peer[turn] = rate(peerPort, publishers, window);
         }
         double[] ratios = IntStream.range(0, turns)
                 .mapToDouble(turn -> own[turn] / peer[turn])
                 .sorted()
                 .toArray();
         System.out.printf(
-                "| %,d | %d | %,.0f | %,.0f | %.2f (%.2f–%.2f) |%n",
-                publishers, window, median(own), median(peer), median(ratios), ratios[0], ratios[turns - 1]);
+                "| %,d | %,d | %d | %,.0f | %,.0f | %.2f (%.2f–%.2f) |%n",
+                forwarded, publishers, window, median(own), median(peer), median(ratios), ratios[0], ratios[turns - 1]);
+        forwarded += turns * MESSAGES;
     }
 
     private double rate(int port, int publishers, int window) throws Exception {
