@@ -36,6 +36,8 @@ final class BatchRefusals {
     /** The size of the batch that is resent unchanged after a hang-up; 0 for none. */
     private int hungUpBytes;
 
+    private int largestAcceptedBytes;
+
     BatchRefusals(HangUpPolicy policy) {
         this.policy = policy;
     }
@@ -69,7 +71,12 @@ final class BatchRefusals {
         return parked.containsKey(cursor) && !cursor.equals(suspect);
     }
 
-    void park(StreamCursor cursor, HangUp hangUp) {
+    void park(StreamCursor cursor, HangUp hangUp, int batchBytes) {
+        if (hangUp.byRemote() && batchBytes <= largestAcceptedBytes) {
+            restoreSize();
+            // Once only, because the remote may have lowered its limit.
+            largestAcceptedBytes = 0;
+        }
         parked.put(cursor, hangUp);
         clear();
     }
@@ -114,14 +121,19 @@ final class BatchRefusals {
             long offset = first.messages.get(0).offset();
             policy.retryAccepted(ended, offset, now);
             if (ended.byRemote() && ended.offset() == offset) {
-                // The size was not the cause.
-                maxBytes = UNLIMITED;
-                patience = 1;
+                restoreSize();
             }
         } else if (hungUpBytes > 0 && batch.payload().length >= hungUpBytes * 0.9) {
             policy.recovered(now);
         }
         hungUpBytes = 0;
+        largestAcceptedBytes = Math.max(largestAcceptedBytes, batch.payload().length);
+    }
+
+    /** The size was not the cause, and small batches worsen a rate limit. */
+    private void restoreSize() {
+        maxBytes = UNLIMITED;
+        patience = 1;
     }
 
     void rejected(BatchPacker.Packed batch) {

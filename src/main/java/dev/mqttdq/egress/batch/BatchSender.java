@@ -298,7 +298,7 @@ public final class BatchSender extends Sender {
                 refusals.parked().get(section.cursor),
                 reason,
                 proven));
-        refusals.park(section.cursor, decision.hangUp());
+        refusals.park(section.cursor, decision.hangUp(), single.batch().payload().length);
         if (decision.kind() == PublishFailure.Kind.POISON) {
             drop(single, DropReason.HUNG_UP, String.valueOf(reason.getMessage()));
         }
