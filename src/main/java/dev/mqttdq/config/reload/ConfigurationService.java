@@ -21,6 +21,7 @@ import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.LastGoodFile;
 import dev.mqttdq.config.value.Records;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -175,10 +176,15 @@ public final class ConfigurationService
     }
 
     private void save() {
-        if (saving) {
+        if (saving && usesDataDirectory()) {
             loader.site().save();
             loader.lastGood().ifPresent(LastGoodFile::save);
         }
+    }
+
+    /** With Kafka, the working directory may be read-only, and only the operator creates a data directory. */
+    private boolean usesDataDirectory() {
+        return !current().engine().isShared() || Files.isDirectory(current().dataDir());
     }
 
     @Override

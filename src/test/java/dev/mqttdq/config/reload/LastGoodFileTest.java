@@ -108,6 +108,22 @@ class LastGoodFileTest {
     }
 
     @Test
+    void withKafkaTheCopyNeedsAnExistingDataDirectory() throws IOException {
+        String good = GOOD.replace("${node}", "site");
+        sources.property("mqtt-dq.engine.type", "kafka")
+                .property("mqtt-dq.engine.kafka.bootstrap_servers", "localhost:9092")
+                .property("mqtt-dq.cluster.secret", "0123456789abcdef0123456789abcdef");
+        start(good).close();
+        assertThat(directory.resolve("data")).doesNotExist();
+
+        Files.createDirectory(directory.resolve("data"));
+        start(good).close();
+        try (ConfigurationService service = start("typo = 1")) {
+            assertThat(service.current().bridges()).containsOnlyKeys("b");
+        }
+    }
+
+    @Test
     void warnsOfAnEmptyFirstFileAndOfACommonName() {
         sources.property("mqtt-dq.node-name", "mqtt-dq-0");
         try (ConfigurationService service = start("")) {
