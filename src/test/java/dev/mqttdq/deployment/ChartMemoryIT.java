@@ -28,8 +28,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 @RequiresPrograms({"mosquitto", "mosquitto_pub"})
 class ChartMemoryIT {
 
-    /** Just below the largest message that the chart's default heap accepts. */
-    private static final int PAYLOAD_BYTES = 19_400_000;
+    /** The limit that an upgrade from 0.5.0 keeps with {@code --reuse-values}. */
+    private static final int RELEASED_LIMIT_MIB = 512;
+
+    /** For each MiB of the limit. Just below the largest message that the heap accepts. */
+    private static final int PAYLOAD_BYTES_PER_MIB = 25_260;
 
     private static final int HEAP_PERCENT = 60;
     private static final int BURSTS = 3;
@@ -41,7 +44,22 @@ class ChartMemoryIT {
     @ParameterizedTest
     @ValueSource(strings = {"local", "listener"})
     void burstsOfTheLargestMessagesFitTheMemoryLimit(String source) throws IOException {
-        Object container = at(
+        int limitMib = Integer.parseInt(
+                at(container(), "resources", "limits", "memory").toString().replace("Mi", ""));
+        int budgetMib = (int) (new MemoryBudget(((long) limitMib << 20) * HEAP_PERCENT / 100).processBytes() >> 20);
+
+        assertThat(peakMib(source, limitMib)).isLessThan(budgetMib);
+        assertThat(budgetMib).isLessThan(limitMib);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"local", "listener"})
+    void theyAlsoFitTheReleasedLimit(String source) throws IOException {
+        assertThat(peakMib(source, RELEASED_LIMIT_MIB)).isLessThan(RELEASED_LIMIT_MIB);
+    }
+
+    private static Object container() throws IOException {
+        return at(
                 Manifest.parse(Files.readString(Path.of("k8s/base/statefulset.yaml"))),
                 "StatefulSet/mqtt-dq",
                 "spec",
@@ -49,13 +67,14 @@ class ChartMemoryIT {
                 "spec",
                 "containers",
                 0);
-        int limitMib = Integer.parseInt(
-                at(container, "resources", "limits", "memory").toString().replace("Mi", ""));
+    }
+
+    private int peakMib(String source, int limitMib) throws IOException {
         int listener = Ports.free();
-        Script.run("head -c $1 /dev/urandom >\"$2/payload\"", PAYLOAD_BYTES, directory);
+        Script.run("head -c $1 /dev/urandom >\"$2/payload\"", PAYLOAD_BYTES_PER_MIB * limitMib, directory);
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto cloud = Mosquitto.started();
-                ServiceProcess service = serviceLike(container, limitMib)
+                ServiceProcess service = serviceLike(container(), limitMib)
                         .config("""
                         defaults = v2
                         local.server = "%s"
@@ -79,9 +98,7 @@ class ChartMemoryIT {
             int peakMib = Integer.parseInt(
                     Script.run("awk '/VmHWM/ { printf \"%d\", $2 / 1024 }' /proc/$1/status", service.pid()));
             System.out.printf("Peak RSS with source = %s: %d of %d MiB%n", source, peakMib, limitMib);
-            int budgetMib = (int) (new MemoryBudget(((long) limitMib << 20) * HEAP_PERCENT / 100).processBytes() >> 20);
-            assertThat(peakMib).isLessThan(budgetMib);
-            assertThat(budgetMib).isLessThan(limitMib);
+            return peakMib;
         }
     }
 
