@@ -80,7 +80,13 @@ public final class SiteIdentity {
             return host.name().equals(last.host()) || HostName.isGenerated(host.name()) ? last.name() : host.name();
         }
         boolean isUpgrade = hasSessions() || Files.exists(dataDir.resolve("mqttdq.mark"));
-        return isUpgrade && !host.resolves() ? HostName.UNKNOWN : host.name();
+        if (isUpgrade && !host.resolves()) {
+            return HostName.UNKNOWN;
+        }
+        // An upgrade re-creates a container, so only release 0.5.0's record of the first name can keep its topics.
+        return use != Use.SHARED_STORAGE && HostName.isGenerated(host.name())
+                ? id.firstNode().filter(HostName::isGenerated).orElse(host.name())
+                : host.name();
     }
 
     private Stored next(@Nullable Stored last, String name, @Nullable String host) {

@@ -58,6 +58,18 @@ class SiteIdentityTest {
     }
 
     @Test
+    void anUpgradeKeepsTheNameOfARecreatedContainer() throws IOException {
+        Files.writeString(data.resolve("site-id"), "#version=1\n0a1b2c3d\n");
+        Files.writeString(data.resolve("site-id.node"), "#version=1\n3f2a9c1d04e7\n");
+
+        SiteIdentity upgraded = start(null, "77b0aa41c9de", true);
+
+        assertThat(upgraded.name()).isEqualTo("3f2a9c1d04e7");
+        assertThat(upgraded.change()).isNull();
+        assertThat(id(upgraded)).isEqualTo("0a1b2c3d");
+    }
+
+    @Test
     void anUpgradeKeepsTheSiteIdOfAnEarlierRename() throws IOException {
         Files.writeString(data.resolve("site-id"), "#version=1\n0a1b2c3d\n");
         Files.writeString(data.resolve("site-id.node"), "#version=1\nplant-7\n");
