@@ -8,8 +8,8 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -72,17 +72,19 @@ public record Site(
                 .thenComparing(Site::name);
     }
 
-    /** The most important cause for attention in its last report; null if there is none. */
+    /** The most important causes for attention in its last report; null if there is none. */
     public @Nullable String reason() {
         if (nameShared) {
             return "several sites report under this name; set mqtt-dq.node-name at each, then remove this site";
         }
         long deadLetters = sum(Report.Bridge::deadLetters);
-        return bridges().stream()
+        Stream<String> ofBridge = bridges().stream()
                 .filter(bridge -> !bridge.healthy())
-                .findFirst()
-                .map(bridge -> bridge.name() + ": " + Objects.requireNonNullElse(bridge.reason(), bridge.status()))
-                .or(() -> Optional.ofNullable(problem()))
+                .limit(1)
+                .map(bridge -> bridge.name() + ": " + Objects.requireNonNullElse(bridge.reason(), bridge.status()));
+        // A bridge can be down for weeks, and must not hide a rejected configuration or a full disk meanwhile.
+        return Stream.concat(Stream.ofNullable(problem()), ofBridge)
+                .reduce((first, second) -> first + "; " + second)
                 .orElse(deadLetters == 0 ? null : deadLetters + (deadLetters == 1 ? " dead letter" : " dead letters"));
     }
 

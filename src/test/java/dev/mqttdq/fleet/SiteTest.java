@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -26,5 +27,14 @@ class SiteTest {
 
         assertThat(site.reason()).isEqualTo(reason);
         assertThat(site.status(NOW)).isEqualTo(reason == null ? Site.Status.OK : Site.Status.DEGRADED);
+    }
+
+    @Test
+    void aFailingBridgeDoesNotHideTheProblemOfItsSite() {
+        Report.Bridge down = new Report.Bridge("up", "disconnected", null, 0, 0, 0, 0, 0, 0);
+        Report.Instance instance = new Report.Instance(null, null, null, 40L << 20, null);
+
+        assertThat(new Site("ship", true, NOW, new Report(NOW, "0.5.0", List.of(down), instance), false).reason())
+                .isEqualTo("only 40 MB of disk space are free; up: disconnected");
     }
 }
