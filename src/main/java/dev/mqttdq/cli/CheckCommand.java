@@ -7,6 +7,9 @@ import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.config.reload.DeploymentCheck;
 import dev.mqttdq.config.source.ConfigFile;
@@ -16,7 +19,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.slf4j.event.Level;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -68,8 +73,11 @@ final class CheckCommand implements Callable<Integer> {
         List<Notice> notices = new ArrayList<>(configuration.notices());
         Map<String, Object> tree = new ConfigFile(file).tree();
         if (!withEnvironment) {
-            new EnvironmentNames(tree)
-                    .warnings(System.getenv().keySet(), terminal.variables()::apply)
+            EnvironmentNames names = new EnvironmentNames(SettingsTree.of(Settings.OF_FILE, tree, new Findings()));
+            Set<String> variables = System.getenv().keySet();
+            Stream.concat(
+                            names.warnings(variables, terminal.variables()::apply).stream(),
+                            names.unreferenced(variables).stream())
                     .forEach(text -> notices.add(new Notice(Level.WARN, text)));
         }
         if (tree.isEmpty()) {

@@ -157,6 +157,18 @@ class QueuesApiTest {
     }
 
     @Test
+    void returnsTheWarningsOfOptionsInHeaders() throws Exception {
+        HttpResponse<String> response = put("/queues/config", """
+                {"auto_create": {"regular": {"data_retention_period": 7, "dead_letter_queue": "d"}}}""");
+
+        assertThat(response.statusCode()).isEqualTo(204);
+        assertThat(response.headers().allValues("Warning"))
+                .satisfiesExactly(
+                        text -> assertThat(text).startsWith("299 - \"auto_create.regular.data_retention_period has no"),
+                        text -> assertThat(text).contains("auto_create.regular.dead_letter_queue has no effect"));
+    }
+
+    @Test
     void changesOnlyTheFieldsInTheBody() throws Exception {
         post("/queues", """
                 {"name": "a", "topic_filter": "t", "consumer_max_inflight": 3, "limits": {"max_message_count": 5}}""");

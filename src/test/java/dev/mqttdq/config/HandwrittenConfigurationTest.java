@@ -124,7 +124,7 @@ class HandwrittenConfigurationTest {
                 "bridges.c { remote = r, filter_topic = c, remote_topic = d }",
                 "remotes.r.username = a\nremotes.r.username = ${remotes.r.username}b",
                 "notify.at = [r]\nnotify.at += local",
-                "queues.listener.rules = [{ allow = true, topics = [a] }, { allow = false, topics = [b] }]",
+                "queues.listener.rules = [{ allow = true, topics = [\"$queue/a\"] }, { allow = false, topics = [b] }]",
                 "remotes.r.username = \"'a';\" # it's; fine",
                 "remotes.r.username = o'clock",
                 "remotes.r.username =\n  \"\"\"a\nusername = 'b'\"\"\"",

@@ -98,7 +98,7 @@ class PrecedenceTest {
                         "mqtt-dq.bridge.x.remote: unknown key, the nearest known one is 'bridges'",
                         "mqtt-dq.data-dirs: unknown key, the nearest known one is 'data-dir'",
                         "bridges.x.remote: is required and must be text",
-                        "bridges.dot.key.remote: unknown key, the nearest known one is 'remote'");
+                        "bridges.dot.key.remote: unknown key here; it belongs at 'remote'");
     }
 
     @Test

@@ -32,7 +32,7 @@ class SiteValuesTest {
               remote_topic = "${node}/${site_id}/${topic}"
             }
             queues.declare.q.topic_filter = "${node}/#"
-            queues.listener.rules = [{ allow = true, username = "${node}", clientid = "${node}", topics = ["${node}/#"] }]
+            queues.listener.rules = [{ allow = false, username = "${node}", clientid = "${node}", topics = ["${node}/#"] }]
             notify { at = [r], topic = "status/${site_id}", state_topic = "state/${node}" }
             canary.topics = ["${node}/a/canary"]
             fleet { source = r, topic = "${node}/+" }

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Keys, placeholders and variables as people guess them. */
 class TypedInputTest {
+
+    private static final String V2_FILE = """
+            defaults = v2
+            remotes.r.server = h
+            bridges.b { remote = r, filter_topic = "a/#", remote_topic = "${topic}" }
+            """;
 
     private static List<String> findings(ConfigurationSources sources) {
         List<Problem> problems = sources.problems();
@@ -49,6 +56,30 @@ class TypedInputTest {
             bridges.b.username | u | belongs at 'remotes.<name>.username'
             queues.declare.q.max_inflight | 5 | belongs at 'consumer_max_inflight'
             queues.declare.q.ttl | 1d | belongs at 'data_retention_period'
+            remotes.r.ssl.port | 8883 | the port is part of 'server'
+            remotes.r.ssl.keystore | a.p12 | 'ssl.bundle'
+            remotes.r.protocol | ws | belongs at 'transport'
+            remotes.r.protocol | mqtts | the scheme is part of 'server'
+            remotes.r.auth.user | u | belongs at 'username'
+            remotes.r.name | r | remove it
+            remotes.server | h | belongs at 'remotes.<name>.server'
+            bridges.b.max_qos | 1 | belongs at 'remote_qos'
+            bridges.b.batch.topics | a | 'topic'
+            bridges.b.batch.interval | 1s | belongs at 'batch.max_delay'
+            bridges.b.buffer.max_total_bytes | 1GB | belongs at 'queue.max_total_bytes'
+            bridges.b.queue.max_messages | 1000 | limits its backlog in bytes
+            queues.declare.q.limits.max_messages | 5 | belongs at 'limits.max_message_count'
+            queues.declare.q.remote | r | belongs at 'source'
+            queues.auto_create.regular.ttl | 1d | 'queues.auto_create.regular.data_retention_period'
+            queues.jobs.topic_filter | a | belongs at 'queues.declare.<name>.topic_filter'
+            queues.users.a | x | belongs at 'queues.listener.users'
+            queues.enabled | true | one is 'enable'
+            listener.ssl.enable | true | 'queues.listener.ssl.bundle'
+            listener.ssl.certfile | a.crt | 'queues.listener.ssl.bundle'
+            listener.tls_port | 8883 | belongs at 'queues.listener.port'
+            listener.password | x | 'queues.listener.users'
+            listener.address | 127.0.0.1:1883 | move it to queues.listener.port
+            notify.enable | true | 'notify.at'
             queues.port | 1885 | belongs at 'queues.listener.port'
             notify.remote | r | belongs at 'notify.at'
             bridges.b.remote_topic | $node/${topic} | write ${node}
@@ -58,6 +89,18 @@ class TypedInputTest {
             bridges.b.filter_topic | a/${ node }/# | write ${node}
             bridges.b.filter_topic | a/${node/# | write ${node}
             bridges.b.clientid_prefix | %HOSTNAME%- | write ${node}
+            bridges.b.remote_topic | $name/${topic} | ${EMQXDQ_NAME}
+            bridges.b.remote_topic | a/${topic | only ${topic} is replaced
+            bridges.b.filter_topic | $MQTT_DQ_NODE_NAME/# | write ${node}
+            bridges.b.filter_topic | a/%(node)s/# | write ${node}
+            bridges.b.filter_topic | a/${env:PLANT}/# | ${EMQXDQ_PLANT}
+            bridges.b.queue.base_dir | ~/queues | write the absolute path
+            bridges.b.queue.base_dir | /queues/${node} | only topics, client IDs
+            local.password | $cloud_password | ${EMQXDQ_NAME}
+            local.connections | 2 | no effect without a bridge that publishes
+            queues.auto_create.lastvalue.dead_letter_queue | d | no effect without max_deliveries
+            cluster.timeout_ms | 100 | no effect without cluster.enabled
+            viewer.payloads | true | no effect without mqtt-dq.viewer.password
             bridges.b.remote_qos | $qos | write ${qos}
             local.password | EMQXDQ_PW | ${EMQXDQ_NAME}
             bridges.b.exclude_topic | debug/# | write the whole topic at the source, as in a/debug/#
@@ -73,8 +116,71 @@ class TypedInputTest {
         assertThat(findings(key, value)).singleElement().asString().contains(advice);
     }
 
+    /** The key {@code enable = false} of a bridge deletes its backlog. */
     @ParameterizedTest
-    @ValueSource(strings = {"$SYS/#", "$aws/things/+/shadow/#", "homie/+/$state", "price/5$", "load/50%"})
+    @ValueSource(strings = {"batch.enable", "queue.enable", "compression.enable", "disabled", "batch.enabled"})
+    void anotherSwitchIsNotTakenForThatOfTheBridge(String key) {
+        assertThat(findings("bridges.b." + key, "false"))
+                .singleElement()
+                .asString()
+                .doesNotContain("'enable'");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            remotes.r.watch_drops = true | remotes.r.watch_drops
+            remotes.r.clientid = a, bridges.b.proto_ver = v4 | bridges.b.proto_ver
+            remotes.r.topic_aliases = false, bridges.b.proto_ver = v4 | remotes.r.topic_aliases
+            bridges.b { remote_qos = 0, remote_session = persistent } | bridges.b.remote_session
+            queues { enable = false, gc_interval = 5m } | queues.gc_interval
+            queues.auto_create.regular.key_expression = message.qos | queues.auto_create.regular.key_expression
+            """)
+    void aCombinationLeavesASettingWithoutEffect(String text, String key) {
+        assertThat(findings(ConfigurationSources.hocon(V2_FILE + text)))
+                .singleElement()
+                .asString()
+                .startsWith(key + " has no effect");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            rules = [{ allow = true, topics = ["$queue/#"] }, { allow = false, topics = ["$queue/a"] }] | matches first
+            rules = [{ allow = true, username = b, topics = ["$queue/#"] }] | not in queues.listener.users
+            rules = [{ allow = true, topics = ["#"] }] | write $queue/<name>
+            rules = [{ allow = true, publish = true, topics = ["#"] }] | set source = listener
+            enabled = false | its users and rules have no effect
+            rules = [{ allow = false, topics = ["$queue/a"] }, { allow = true, topics = ["$queue/#", "#"] }] |
+            enabled = true, rules = [{ allow = true, username = a, publish = true, topics = ["#"] }] |
+            """)
+    void anAclThatDecidesNothingIsNamed(String listener, @Nullable String advice) {
+        List<String> findings = findings(
+                ConfigurationSources.hocon(V2_FILE + "listener { users.a = \"${EMQXDQ_HASH}\", " + listener + " }")
+                        .variable("EMQXDQ_HASH", "{pbkdf2}" + "0".repeat(96)));
+
+        assertThat(findings).hasSize(advice == null ? 0 : 1).allMatch(text -> text.contains(String.valueOf(advice)));
+    }
+
+    @Test
+    void aMisspelledSecretIsNamedBesideTheMissingOne() {
+        assertThat(findings(ConfigurationSources.hocon(V2_FILE + "remotes.r.username = \"${EMQXDQ_CLOUD_USER}\"")
+                        .variable("EMQXDQ_CLUOD_USER", "a")
+                        .variable("EMQXDQ_OF_ANOTHER_FILE", "b")))
+                .hasSize(2)
+                .anyMatch(text -> text.matches(".*EMQXDQ_CLUOD_USER is ignored.* refers to EMQXDQ_CLOUD_USER"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "$SYS/#",
+                "homie/+/$name",
+                "a/__nodes",
+                "user@node.example",
+                "$aws/things/+/shadow/#",
+                "homie/+/$state",
+                "price/5$",
+                "load/50%"
+            })
     void aReservedLevelIsNoPlaceholder(String filter) {
         assertThat(findings("bridges.b.filter_topic", filter)).isEmpty();
     }
@@ -82,7 +188,13 @@ class TypedInputTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             MQTT_DQ_REMOTES_CLOUD_PORT | the port is part of 'server'
-            MQTT_DQ_REMOTES_CLOUD_SSL_ENABLED | one is MQTT_DQ_REMOTES_CLOUD_SSL_ENABLE
+            MQTT_DQ_REMOTES_CLOUD_SSL_ENABLED | (MQTT_DQ_REMOTES_CLOUD_SSL_ENABLE)
+            MQTT_DQ_REMOTES_CLOUD_PROXY_USERNAME | (MQTT_DQ_REMOTES_CLOUD_PROXY)
+            MQTT_DQ_REMOTES_CLUOD_PASSWORD | one is MQTT_DQ_REMOTES_CLOUD_PASSWORD
+            MQTT_DQ_CLOUD_PASSWORD | one is MQTT_DQ_REMOTES_CLOUD_PASSWORD
+            MQTT_DQ_BRIDGES_B_BATCH_ENABLE | (MQTT_DQ_BRIDGES_B_BATCH_TOPIC)
+            MQTT_DQ_QUEUES_LISTENER_HOST | (MQTT_DQ_QUEUES_LISTENER_ADDRESS)
+            EMQXDQ_REMOTES_R_SSL_ENABLED | (MQTT_DQ_REMOTES_R_SSL_ENABLE)
             MQTT_DQ_REMOTE_R_PASSWORD | one is MQTT_DQ_REMOTES_R_PASSWORD
             MQTT_DQ_BRIDGES_B_RETAIN | 'remote_retain'
             MQTT_DQ_NODE | MQTT_DQ_NODE_NAME

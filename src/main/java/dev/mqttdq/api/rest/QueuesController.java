@@ -36,6 +36,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.MissingServletRequestParameterException;
@@ -74,6 +75,9 @@ class QueuesController {
     private static final String CONFIG_TOO = "/message_queues/config";
 
     private static final int DEFAULT_LIMIT = 100;
+
+    /** Keeps the headers within the web server's 8 KB. */
+    private static final int MAX_WARNING_HEADERS = 10;
 
     /** Maximum size of a request body in bytes; no legitimate queue definition is larger. */
     private static final int MAX_BODY = 256 << 10;
@@ -282,13 +286,16 @@ class QueuesController {
     @PutMapping({CONFIG, CONFIG_TOO})
     ResponseEntity<Void> replaceOptions(HttpServletRequest request) throws IOException {
         Map<String, Object> body = body(request);
-        ignoreEmqxFields(body);
+        List<String> warnings = new ArrayList<>(ignoreEmqxFields(body));
         request.setAttribute(AuditLog.WHAT, body.keySet());
-        queues.options(
-                MessageQueueReader.options(queues.options(), body, configured().queues()));
-        logged(MessageQueueReader.warnings(body));
+        Options options =
+                MessageQueueReader.options(queues.options(), body, configured().queues());
+        queues.options(options);
+        warnings.addAll(logged(MessageQueueReader.warnings(body)));
+        warnings.addAll(logged(
+                LikelyMistakes.ofTemplate(options.autoCreate(), configured().queues())));
         if (configured().engine().isShared()) {
-            return ResponseEntity.noContent().build();
+            return noContent(warnings);
         }
         List<String> failed = new ArrayList<>();
         routing.ofOthers(request, JSON.writeValueAsBytes(body)).forEach((peer, asked) -> {
@@ -306,7 +313,17 @@ class QueuesController {
                     HttpStatus.SERVICE_UNAVAILABLE,
                     "Applied on this instance but not on all peers; repeat the request: " + String.join("; ", failed));
         }
-        return ResponseEntity.noContent().build();
+        return noContent(warnings);
+    }
+
+    /** Clients expect the status 204, so the warnings travel in headers, as in the Kubernetes API. */
+    private static ResponseEntity<Void> noContent(List<String> warnings) {
+        return ResponseEntity.noContent()
+                .headers(headers -> warnings.stream()
+                        .limit(MAX_WARNING_HEADERS)
+                        .map(text -> text.replaceAll("[^ -~]", "?").replaceAll("[\"\\\\]", "\\\\$0"))
+                        .forEach(text -> headers.add(HttpHeaders.WARNING, "299 - \"" + text + "\"")))
+                .build();
     }
 
     @ExceptionHandler

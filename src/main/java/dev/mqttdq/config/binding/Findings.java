@@ -69,10 +69,15 @@ public final class Findings {
     }
 
     public static String unknown(String key, Collection<String> known) {
+        return unknown(key, known, known);
+    }
+
+    /** @param plausible the known keys that may be suggested */
+    static String unknown(String key, Collection<String> plausible, Collection<String> known) {
         if (key.matches("mqtt[-_]?dq(\\..*)?")) {
             return "unknown key; remove the mqtt-dq level, which only Spring properties have";
         }
-        return NearestName.similar(key, known)
+        return NearestName.similar(key, plausible)
                 .map(nearest -> "unknown key, the nearest known one is '" + nearest + "'")
                 .orElseGet(() -> "unknown key; valid keys are " + String.join(", ", new LinkedHashSet<>(known)));
     }

@@ -1,29 +1,45 @@
 package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.NearestName;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says what an unknown key most likely meant: a name from another program, a typo, the same key in another group of
- * its section, a shortened key, or a key of another section, in this order. It prefers the settings that accept the
- * written value, and never quotes that value, which may be a secret.
+ * Says what an unknown key most likely meant: a name from another program, a block at the wrong level, a typo, the same
+ * key in another group of its section, a shortened key, or a key of another section, in this order. It prefers the
+ * settings that accept the written value, and never quotes that value, which may be a secret.
  */
 final class KeyAdvice {
 
     private static final int MAX_PLACES = 4;
-    private static final List<String> OF_SERVICE =
-            List.of("config-file", "data-dir", "node-name", "require-valid-config");
+    private static final List<String> OF_SERVICE = List.of(
+            "config-file",
+            "data-dir",
+            "node-name",
+            "require-valid-config",
+            "viewer.username",
+            "viewer.password",
+            "viewer.payloads");
     private static final List<String> WITH_ITEMS = List.of("bridges", "remotes");
+
+    /** The words of all keys. */
+    private static final Set<String> WORDS = Stream.of(
+                    Settings.ALL, Settings.QUEUE, new Settings<>(BridgeSettings.class))
+            .flatMap(section -> section.byKey().keySet().stream())
+            .flatMap(KeyAdvice::words)
+            .collect(Collectors.toUnmodifiableSet());
 
     private final Settings<?> settings;
     private final String name;
@@ -51,37 +67,122 @@ final class KeyAdvice {
     }
 
     String text() {
-        if (WITH_ITEMS.contains(Settings.section(sought)) && sought.contains(".")) {
-            return "unknown key here; '" + Settings.section(sought)
-                    + "' belongs at the top level; check the braces or the indentation";
-        }
-        return OF_SERVICE.stream()
-                .filter(key -> NearestName.uniform(key).equals(NearestName.uniform(sought)))
-                .findFirst()
-                .map(key -> "unknown key here; it belongs at " + property(key))
+        return meaning().orElseGet(this::similar);
+    }
+
+    private Optional<String> meaning() {
+        return ofService()
                 .or(this::foreign)
+                .or(this::misplacedBlock)
                 .or(this::typo)
-                .or(() -> places(own().toList(), one -> isUsual(one) && hasSameName(one)))
+                .or(this::foreignInOtherGroup)
+                .or(this::inOwnSection)
                 .or(() -> likeliest(this::accepts))
                 .or(() -> likeliest(any -> true))
-                .orElseGet(this::similar);
+                .or(this::inUnknownBlock);
+    }
+
+    private Optional<String> ofService() {
+        return OF_SERVICE.stream()
+                .filter(key -> plain(key).equals(plain(sought)))
+                .findFirst()
+                .map(key -> "unknown key here; it belongs at " + property(key));
     }
 
     private Optional<String> foreign() {
-        for (int end = 0; end <= group.length(); end++) {
+        return foreign(name::substring);
+    }
+
+    /** Such as {@code ssl.port}. The keys of a profile resemble too many others. */
+    private Optional<String> foreignInOtherGroup() {
+        return group.contains("profile_limits.")
+                ? Optional.empty()
+                : foreign(end -> end == 0 && isWhole() ? "" : sought);
+    }
+
+    /**
+     * Asks the innermost group first: the switch of a batch is not the switch of its bridge.
+     *
+     * @param nameIn the name to look up in the group that ends at an index
+     */
+    private Optional<String> foreign(IntFunction<String> nameIn) {
+        for (int end = group.length(); end >= 0; end--) {
             if (end == 0 || group.charAt(end - 1) == '.') {
                 String prefix = group.substring(0, end);
-                Optional<String> meaning = ForeignKeys.meaning(settings.typeAt(prefix), name.substring(end));
-                if (meaning.isPresent()) {
-                    Setting meant = settings.byKey().get(prefix + meaning.get());
-                    return Optional.of(
-                            meant == null
-                                    ? "unknown key here; " + meaning.get()
-                                    : belongsAt(List.of(new Candidate(meant.key(), meant))));
+                // The templates of auto-created queues lack some keys of a queue.
+                List<String> meanings = ForeignKeys.meanings(settings.typeAt(prefix), nameIn.apply(end)).stream()
+                        .filter(one ->
+                                one.contains(" ") || candidate(prefix + one).isPresent())
+                        .toList();
+                if (!meanings.isEmpty()) {
+                    return Optional.of(bestOf(meanings, prefix));
                 }
             }
         }
         return Optional.empty();
+    }
+
+    private String bestOf(List<String> meanings, String prefix) {
+        String meaning = meanings.stream()
+                .filter(one -> candidate(prefix + one).map(this::accepts).orElse(true))
+                .findFirst()
+                .orElse(meanings.get(0));
+        return candidate(prefix + meaning).map(one -> belongsAt(List.of(one))).orElse("unknown key here; " + meaning);
+    }
+
+    private Optional<Candidate> candidate(String key) {
+        return Optional.ofNullable(settings.byKey().get(key)).map(setting -> new Candidate(key, setting));
+    }
+
+    /** A block of named items or of the listener that is at the wrong level. */
+    private Optional<String> misplacedBlock() {
+        String block = Settings.section(sought);
+        boolean isBlock = sought.contains(".");
+        if (isBlock && WITH_ITEMS.contains(block)) {
+            return Optional.of(
+                    "unknown key here; '" + block + "' belongs at the top level; check the braces or the indentation");
+        }
+        if (!isWhole() || !(group.isEmpty() || group.equals("queues."))) {
+            return Optional.empty();
+        }
+        if (block.matches("users|rules|acl")) {
+            return Optional.of(
+                    "unknown key here; it belongs at 'queues.listener." + block.replace("acl", "rules") + "'");
+        }
+        if (group.isEmpty()) {
+            return NearestName.isTypo(block, BrokerSettings.LISTENER)
+                    ? Optional.of(Findings.unknown(block, List.of(BrokerSettings.LISTENER)))
+                    : ForeignKeys.section(block)
+                            .filter(any -> isBlock)
+                            .map(section -> "unknown key; that section is called '" + section + "'");
+        }
+        if (isBlock && NearestName.isTypo(block, "declare")) {
+            return Optional.of(Findings.unknown(block, List.of("declare")));
+        }
+        String ofQueue = Settings.QUEUE.key(sought.substring(sought.indexOf('.') + 1));
+        return isBlock && Settings.QUEUE.byKey().containsKey(ofQueue) && !Settings.QUEUE.isGroup(block)
+                ? Optional.of("unknown key here; it belongs at 'queues.declare.<name>." + ofQueue + "'")
+                : Optional.empty();
+    }
+
+    private Optional<String> inOwnSection() {
+        return places(own().toList(), one -> isUsual(one) && hasSameName(one));
+    }
+
+    /** Such as {@code auth.user}. Another section is no likely place then. */
+    private Optional<String> inUnknownBlock() {
+        if (!sought.contains(".") || (isWhole() && group.isEmpty())) {
+            return Optional.empty();
+        }
+        String inner = group + sought.substring(sought.indexOf('.') + 1);
+        KeyAdvice advice = new KeyAdvice(settings, inner, value);
+        // The switch of an unknown block is not the switch of the whole bridge, which would delete its backlog.
+        return inner.matches("(?i).*abled?")
+                ? Optional.empty()
+                : candidate(settings.key(inner))
+                        .map(one -> belongsAt(List.of(one)))
+                        .or(advice::foreign)
+                        .or(advice::inOwnSection);
     }
 
     private Optional<String> likeliest(Predicate<Candidate> fits) {
@@ -128,26 +229,50 @@ final class KeyAdvice {
     }
 
     private Optional<String> typo() {
-        List<String> keys = settings.byKey().keySet().stream()
-                .filter(key -> key.startsWith(group))
-                .map(key -> key.substring(group.length()))
-                .toList();
-        return NearestName.of(sought, keys)
+        return NearestName.of(sought, keysOfGroup().filter(this::hasItsWords).toList())
                 .filter(key -> NearestName.isTypo(sought, key))
                 .map(key -> Findings.unknown(sought, List.of(key))
-                        + requirement(new Candidate(
-                                key, Objects.requireNonNull(settings.byKey().get(group + key)))));
+                        + requirement(candidate(group + key).orElseThrow()));
     }
 
     private String similar() {
-        // For a mistyped section, suggest a section and not one of its settings.
-        UnaryOperator<String> part = isWhole() && group.isEmpty() ? Settings::section : key -> key;
-        return Findings.unknown(
-                part.apply(sought),
-                settings.byKey().keySet().stream()
-                        .filter(key -> key.startsWith(group))
-                        .map(key -> part.apply(key.substring(group.length())))
-                        .toList());
+        if (isWhole() && group.isEmpty()) {
+            // For a mistyped section, suggest a section and not one of its settings.
+            return Findings.unknown(
+                    Settings.section(sought),
+                    keysOfGroup().map(Settings::section).toList());
+        }
+        List<String> keys = keysOfGroup()
+                .filter(key -> !key.matches(".*auto_create\\.\\w+\\..*"))
+                .toList();
+        return Findings.unknown(sought, keys.stream().filter(this::hasItsWords).toList(), keys);
+    }
+
+    private Stream<String> keysOfGroup() {
+        return settings.byKey().keySet().stream()
+                .filter(key -> key.startsWith(group))
+                .map(key -> key.substring(group.length()));
+    }
+
+    /** A correctly spelled word is no slip of the finger: {@code max_qos} does not mean {@code max_hops}. */
+    private boolean hasItsWords(String key) {
+        return words(sought)
+                .filter(WORDS::contains)
+                .allMatch(word -> plain(group + key).contains(word)
+                        || words(key).anyMatch(other -> NearestName.isTypo(word, other)));
+    }
+
+    /** In the singular. */
+    private static Stream<String> words(String key) {
+        return Stream.of(key.replaceAll("(?<=[a-z])(?=[A-Z])", "_")
+                        .toLowerCase(Locale.ROOT)
+                        .split("[^a-z0-9]+"))
+                .map(word -> word.replaceFirst("(?<=\\w{3})s$", ""))
+                .filter(word -> word.length() > 2);
+    }
+
+    private static String plain(String key) {
+        return NearestName.uniform(key).replace(".", "");
     }
 
     private boolean accepts(Candidate one) {

@@ -1,6 +1,7 @@
 package dev.mqttdq.config.binding;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -21,6 +22,9 @@ final class RefusalCause {
         SettingType type = Objects.requireNonNull(setting.type());
         if (value instanceof List<?> && !type.isList()) {
             return Optional.of("it takes one value, not a list");
+        }
+        if (value instanceof Map<?, ?>) {
+            return Optional.of("it takes one value, not a block of keys");
         }
         Optional<String> placeholder = StrayPlaceholders.in(setting, value, fromVariable);
         if (placeholder.isPresent() || !(value instanceof String text) || text.length() > LONGEST) {

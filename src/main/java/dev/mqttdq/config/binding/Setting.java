@@ -129,6 +129,11 @@ public record Setting(
                 || form == Form.VALUE && Objects.requireNonNull(type).isList();
     }
 
+    /** Whether {@code defaults = v2} can replace the annotated default. */
+    public boolean hasV2Default() {
+        return V2Defaults.covers(this);
+    }
+
     /** Whether a record has a value for it other than the annotated default. */
     public boolean differsFromDefault(Object record) {
         Object value = value(record);

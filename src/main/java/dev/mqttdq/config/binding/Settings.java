@@ -131,8 +131,12 @@ public final class Settings<R> {
     /** The record of the group with this key, which is empty or ends with a dot; {@code Void} if it has none. */
     Class<?> typeAt(String group) {
         for (Setting setting : byComponent.values()) {
-            if (setting.below() != null && group.startsWith(setting.key() + ".")) {
-                return setting.below().typeAt(group.substring(setting.key().length() + 1));
+            Settings<?> below = setting.below();
+            if (below != null && group.startsWith(setting.key() + ".")) {
+                return below.typeAt(group.substring(setting.key().length() + 1));
+            }
+            if (below != null && setting.key().isEmpty() && !group.isEmpty() && below.typeAt(group) != Void.class) {
+                return below.typeAt(group);
             }
         }
         return group.isEmpty() ? type : Void.class;

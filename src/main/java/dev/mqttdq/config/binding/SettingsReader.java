@@ -42,11 +42,11 @@ public final class SettingsReader {
     private static final Settings<BrokerSettings> BROKER = new Settings<>(BrokerSettings.class);
 
     /** The settings that a record's constructor can replace, so that no later rule sees the written value. */
-    private static final Map<String, String> OVERRIDDEN = new TreeMap<>(Map.of(
+    private static final Map<String, String> OVERRIDDEN = Map.of(
             "pool_size", "with batch.topic or the profile azure-iot-hub, which use one connection",
             "connections", "with clientid, which uses one connection",
             "proto_ver", "with a profile that supports only MQTT 3.1.1",
-            "key_expression", "without is_lastvalue = true"));
+            "key_expression", "without is_lastvalue = true or auto_create.lastvalue");
 
     /** The listener in the role of a source broker, with all defaults. */
     public static final BrokerSettings LISTENER =
@@ -160,9 +160,9 @@ public final class SettingsReader {
             values.putIfAbsent(section + Settings.DEFAULTS, defaults);
         }
         R record = settings.create("", values);
-        OVERRIDDEN.forEach((key, cause) -> {
-            Setting setting = settings.byKey().get(key);
-            if (setting != null
+        settings.byKey().forEach((key, setting) -> {
+            String cause = OVERRIDDEN.get(key.substring(key.lastIndexOf('.') + 1));
+            if (cause != null
                     && tree.containsKey(key)
                     && !tree.get(key).toString().equals(setting.byDefault())
                     && !Objects.equals(values.get(key), setting.value(record))) {

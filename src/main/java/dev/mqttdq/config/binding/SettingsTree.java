@@ -4,6 +4,7 @@ import dev.mqttdq.config.binding.Setting.Form;
 import dev.mqttdq.config.settings.EngineSettings;
 import jakarta.validation.constraints.Pattern;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -134,16 +135,30 @@ public final class SettingsTree {
             // Do not show the value: the key may be a mistyped password key.
             findings.refuse(dotted(path, name), settings.unknown(name, value));
         } else if (!isEmpty(value)) {
-            String main = Stream.of(".enable", ".enabled", ".server", ".at", ".source", ".topic")
+            String main = Stream.of(
+                            ".enable",
+                            ".enabled",
+                            ".server",
+                            ".at",
+                            ".source",
+                            ".topic",
+                            ".port",
+                            ".bundle",
+                            ".regular")
                     .map(name::concat)
                     .filter(settings.byKey()::containsKey)
-                    .findFirst()
+                    .min(Comparator.comparing(one -> !accepts(settings, one, value)))
                     .map(one -> "; its main setting is '" + one + "'")
                     .orElse("");
             findings.refuse(dotted(path, name), "must be a map" + main);
         } else if (!name.isEmpty()) {
             below(values, name);
         }
+    }
+
+    private static boolean accepts(Settings<?> settings, String key, @Nullable Object value) {
+        SettingType type = Objects.requireNonNull(settings.byKey().get(key)).type();
+        return type != null && value != null && type.accepts(value);
     }
 
     /** Builds a list from the indexes that environment variables and single properties use. */
@@ -191,6 +206,10 @@ public final class SettingsTree {
             parts.forEach((part, one) -> addItem(setting, dotted(name, String.valueOf(part)), one, values, path));
         } else if (setting.below() == null) {
             below(values, setting.key()).put(name, Objects.requireNonNullElse(itself(item), ""));
+        } else if (!isEmpty(itself(item))
+                && !(itself(item) instanceof Map<?, ?>)
+                && setting.below().byKey().containsKey(setting.below().key(name))) {
+            findings.refuse(item(path, name), "lacks a name; it belongs at '" + path + ".<name>." + name + "'");
         } else {
             add(setting.below(), "", item, below(below(values, setting.key()), name), item(path, name));
         }

@@ -5,6 +5,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.key.KeyExpression;
 import dev.mqttdq.message.TopicTemplate;
+import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,22 +20,33 @@ final class StrayPlaceholders {
     /** As in Spring and shells, in Kubernetes, in template engines and, as the whole value, in shells and on Windows. */
     private static final Pattern PLACEHOLDER = Pattern.compile(
             "\\$\\{\\??([A-Za-z_][\\w.-]{0,99})(?::[^}]{0,200})?}|\\$\\(([A-Z_]\\w{0,99})\\)|\\{\\{ *\\.?([\\w.]{1,99}) *}}"
-                    + "|^\\$([A-Z][A-Z0-9_]{3,99})$|^%([A-Z][A-Z0-9_]{2,99})%$");
+                    + "|^\\$([A-Z][A-Z0-9_]{3,99})$|^%([A-Z][A-Z0-9_]{2,99})%$"
+                    + "|(?i:^(?:[$<{]|env:)([a-z_-]{0,40}(?:pass|pw|secret|token)[a-z_-]{0,40})[>}]?$)");
+
+    /** As in Log4j, Terraform and PowerShell. */
+    private static final Pattern ENV_NAMESPACE = Pattern.compile("(?i)(?<=\\$|\\$\\{)env[:.](?=[a-z_])");
 
     /** Forms that would be too frequent in a random password or a regular expression. */
     private static final Pattern LOOSE = Pattern.compile(
             "(?<![$])\\{ *([A-Za-z_][\\w.-]{0,99}) *}|<([A-Za-z_][\\w.-]{0,99})>|%([A-Za-z_]\\w{2,99})%|%([hucn])\\b"
-                    + "|\\$[{(\\[]? *([A-Za-z_]\\w{0,99})}?");
+                    + "|\\$[{(\\[]? *([A-Za-z_]\\w{0,99})}?"
+                    // These marks are common in plain text, so they count only around the names of our placeholders.
+                    + "|(?i:(?:%\\(?|`|(?<!^)\\[|(?<![^/])[:@\\[]|__)(node|hostname|site_?id)(?![a-z0-9.-]))");
 
     private static final Pattern BARE_VARIABLE = Pattern.compile("\\b(EMQXDQ_\\w{1,99})");
 
-    /** The topic levels of brokers, cloud providers and the Homie convention. */
+    /** The topic levels of brokers and cloud providers. */
     private static final Pattern RESERVED_LEVEL = Pattern.compile(
             "\\$(SYS|CONTROL|EDC|sys|share|queue|q|stream|delayed|exclusive|oshare|local|events|file|aws|iothub|edgehub|dps|az|rid|version|oc|thing|sparkplug"
-                    + "|homie|state|name|nodes|stats|fw|mac|localip|online|type|properties|datatype|unit|format|settable|retained|target|description|extensions|implementation|broadcast|alert|log)");
+                    + "|stats|fw|implementation|broadcast|alert|log)");
+
+    /** The attributes of the Homie convention. Anywhere but in a topic's last level, they are names of variables. */
+    private static final Pattern HOMIE_ATTRIBUTE =
+            Pattern.compile("/\\$(homie|state|name|nodes|mac|localip|online|type|properties|datatype|unit|format"
+                    + "|settable|retained|target|description|extensions)(?![\\w/])");
 
     private static final Pattern HOST =
-            Pattern.compile("(?i)h|n|host_?name|host|computername|node(_?name)?|site(_?name)?");
+            Pattern.compile("(?i)h|n|host_?name|host|computername|(mqtt[_-]?dq[_.])?node([_-]?name)?|site(_?name)?");
 
     private StrayPlaceholders() {}
 
@@ -45,7 +57,7 @@ final class StrayPlaceholders {
      */
     static Optional<String> in(Setting setting, Object value, boolean fromVariable) {
         SettingType.Kind kind = Objects.requireNonNull(setting.type()).kind();
-        String text = value.toString();
+        String text = ENV_NAMESPACE.matcher(value.toString()).replaceAll("");
         if (fromVariable) {
             return SiteValues.appliesTo(setting)
                             && !setting.key().startsWith("notify.")
@@ -57,13 +69,17 @@ final class StrayPlaceholders {
         }
         boolean isFreeText =
                 kind == SettingType.Kind.SECRET || setting.component().getType() == KeyExpression.class;
+        if (setting.component().getType() == Path.class && text.startsWith("~/")) {
+            return Optional.of("starts with ~, which is not replaced; write the absolute path");
+        }
         // LikelyMistakes explains a misspelled ${topic}, which sends all messages to one topic.
         String rest = setting.component().getType() == TopicTemplate.class && !text.contains(TopicTemplate.PLACEHOLDER)
                 ? text.replaceAll("(?i)[$<{%(]+topic", "")
                 : text;
+        String unreserved = HOMIE_ATTRIBUTE.matcher(rest).replaceAll("/");
         return first(PLACEHOLDER, setting, text)
                 .or(() -> first(BARE_VARIABLE, setting, text))
-                .or(() -> isFreeText ? Optional.empty() : first(LOOSE, setting, rest));
+                .or(() -> isFreeText ? Optional.empty() : first(LOOSE, setting, unreserved));
     }
 
     private static Optional<String> first(Pattern form, Setting setting, String text) {
@@ -120,8 +136,13 @@ final class StrayPlaceholders {
         if (SiteValues.appliesTo(setting) && HOST.matcher(name).matches()) {
             return "write ${node} for the node name, which is the host name by default";
         }
+        if (name.matches("node|site_id")) {
+            return "only topics, client IDs, user names and site replace ${%s}; write \"${EMQXDQ_NAME}\" as the whole"
+                            .formatted(name)
+                    + " value, and set that environment variable";
+        }
         String variable = "EMQXDQ_"
-                + name.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_").replaceFirst("^EMQXDQ_", "");
+                + name.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_").replaceFirst("^(EMQX|MQTT)_?DQ_", "");
         return "write \"${%s}\" as the whole value, and set that environment variable".formatted(variable);
     }
 }

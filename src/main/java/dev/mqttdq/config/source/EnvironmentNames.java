@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -32,7 +33,9 @@ import org.springframework.core.env.EnumerablePropertySource;
  */
 public final class EnvironmentNames {
 
-    private static final String REFERENCED = "EMQXDQ_";
+    private static final Pattern REFERENCE = Pattern.compile("\\$\\{(EMQXDQ_\\w*)}");
+    private static final Pattern REFERABLE = Pattern.compile("(?i)EMQX_?DQ_(.+)");
+    private static final Pattern QUOTED_KEY = Pattern.compile("'(?:mqtt-dq\\.)?([\\w.<>-]+)'");
     private static final Pattern OURS = Pattern.compile("MQTT_?DQ_(.+)");
 
     /** Those of the service itself, the launcher and the commands. */
@@ -56,20 +59,62 @@ public final class EnvironmentNames {
 
     Map<String, Object> read(EnumerablePropertySource<?> environment) {
         Map<String, Object> tree = new LinkedHashMap<>();
-        for (String variable : environment.getPropertyNames()) {
+        paths(List.of(environment.getPropertyNames()))
+                .forEach((variable, path) ->
+                        SettingsTree.insert(tree, path, Objects.toString(environment.getProperty(variable), null)));
+        return tree;
+    }
+
+    /** The path of the setting for each variable that sets one. */
+    private Map<String, List<String>> paths(Collection<String> variables) {
+        Map<String, List<String>> paths = new LinkedHashMap<>();
+        for (String variable : variables) {
             Matcher ours = OURS.matcher(variable);
             if (ours.matches()) {
-                path(ours.group(1).toLowerCase(Locale.ROOT))
-                        .ifPresent(path -> SettingsTree.insert(
-                                tree, path, Objects.toString(environment.getProperty(variable), null)));
+                path(ours.group(1).toLowerCase(Locale.ROOT)).ifPresent(path -> paths.put(variable, path));
             }
         }
-        return tree;
+        List<List<String>> all = List.copyOf(paths.values());
+        paths.values().removeIf(path -> isMistakenItem(path, all));
+        return paths;
+    }
+
+    /**
+     * Whether a path only seems to start a new bridge, remote or queue, because a name or a key is misspelled:
+     * {@code BRIDGES_UP_SSL_ENABLE} is not {@code enable} of a bridge {@code up_ssl} that has none of its required
+     * settings.
+     */
+    private boolean isMistakenItem(List<String> path, List<List<String>> all) {
+        Settings<?> below =
+                Objects.requireNonNull(Settings.ALL.byKey().get(path.get(0))).below();
+        if (path.size() < 3 || below == null) {
+            return false;
+        }
+        List<String> defined = Stream.concat(
+                        SettingsTree.map(known.get(path.get(0))).keySet().stream(),
+                        all.stream()
+                                .filter(other ->
+                                        other.size() == 3 && other.get(0).equals(path.get(0)))
+                                .filter(other -> Objects.requireNonNull(
+                                                below.byKey().get(other.get(2)))
+                                        .required())
+                                .map(other -> other.get(1)))
+                .toList();
+        String name = path.get(1);
+        return !defined.contains(name)
+                && defined.stream()
+                        .anyMatch(other -> name.startsWith(words(other) + "_")
+                                || NearestName.similar(name, List.of(other)).isPresent());
+    }
+
+    private static String words(String name) {
+        return name.toLowerCase(Locale.ROOT).replaceAll("[.-]", "_");
     }
 
     /** A warning for each of these variables that has our prefix and is ignored. It shows no value. */
     public List<String> warnings(Collection<String> variables, Function<String, @Nullable Object> values) {
         List<String> warnings = new ArrayList<>();
+        Set<String> used = paths(variables).keySet();
         for (String variable : new TreeSet<>(variables)) {
             Matcher ours = OURS.matcher(variable.toUpperCase(Locale.ROOT));
             Object value = ours.matches() ? values.apply(variable) : null;
@@ -79,26 +124,23 @@ public final class EnvironmentNames {
                 continue;
             }
             String words = ours.group(1).toLowerCase(Locale.ROOT);
-            boolean isKnown = path(words).isPresent();
+            boolean isLowerCase =
+                    !OURS.matcher(variable).matches() && path(words).isPresent();
             if (READ_ELSEWHERE.stream().map(NearestName::uniform).noneMatch(NearestName.uniform(words)::equals)
-                    && !(isKnown && OURS.matcher(variable).matches())) {
+                    && !used.contains(variable)) {
                 warnings.add(
                         "the environment variable " + Printable.of(variable) + " matches no setting and is ignored; "
-                                + (isKnown ? "write it in capitals" : advice(words, value, variables)));
+                                + (isLowerCase ? "write it in capitals" : advice(words, value, variables)));
             }
         }
         return warnings;
     }
 
-    private String advice(String words, Object value, Collection<String> variables) {
+    private String advice(String words, @Nullable Object value, Collection<String> variables) {
         Map<String, Settings<?>> sections = new TreeMap<>(Comparator.reverseOrder());
         sections.put("", Settings.ALL);
         sections.put(BrokerSettings.LOCAL + "_", new Settings<>(BrokerSettings.class));
-        List<List<String>> paths = variables.stream()
-                .map(OURS::matcher)
-                .filter(Matcher::matches)
-                .flatMap(ours -> path(ours.group(1).toLowerCase(Locale.ROOT)).stream())
-                .toList();
+        Collection<List<String>> paths = paths(variables).values();
         Settings.ALL.byKey().forEach((key, setting) -> {
             Settings<?> below = setting.below();
             if (setting.hasItems() && below != null) {
@@ -107,8 +149,7 @@ public final class EnvironmentNames {
                                 paths.stream()
                                         .filter(path -> path.get(0).equals(key))
                                         .map(path -> path.get(1)))
-                        .forEach(name -> sections.put(
-                                prefix(setting) + name.toLowerCase(Locale.ROOT).replaceAll("[.-]", "_") + "_", below));
+                        .forEach(name -> sections.put(prefix(setting) + words(name) + "_", below));
             }
         });
         List<String> valid = new ArrayList<>(READ_ELSEWHERE);
@@ -116,29 +157,91 @@ public final class EnvironmentNames {
                 section.byKey().keySet().forEach(key -> valid.add(prefix + key.replace('.', '_'))));
         String prefix =
                 sections.keySet().stream().filter(words::startsWith).findFirst().orElseThrow();
+        List<String> lengthened =
+                valid.stream().filter(one -> one.endsWith("_" + words)).toList();
+        if (lengthened.size() == 1 && words.contains("_")) {
+            return nearest(lengthened.get(0));
+        }
+        Settings<?> section = Objects.requireNonNull(sections.get(prefix));
+        String advice = section.unknown(asKey(section, words.substring(prefix.length())), value)
+                .replaceFirst("^unknown key( here)?[;,] ", "");
+        // Only this class knows the names of bridges and remotes, and the variables that are read elsewhere.
+        boolean isSimilar = advice.startsWith("the nearest");
         return NearestName.similar(words, valid)
                 .filter(nearest -> prefix.isEmpty()
-                        || (nearest.startsWith(prefix)
-                                && NearestName.isTypo(
-                                        words.substring(prefix.length()), nearest.substring(prefix.length()))))
-                .map(nearest -> "the nearest known one is MQTT_DQ_" + nearest.toUpperCase(Locale.ROOT))
-                .orElseGet(() -> Objects.requireNonNull(sections.get(prefix))
-                        .unknown(words.substring(prefix.length()), value)
-                        .replaceFirst("^unknown key( here)?[;,] ", ""));
+                        ? isSimilar || advice.startsWith("valid keys")
+                        : isSimilar && NearestName.isTypo(words, nearest))
+                .map(EnvironmentNames::nearest)
+                .orElseGet(() -> withVariables(advice, section, prefix));
     }
 
-    /** A warning for each {@code EMQXDQ_} variable that is named like a setting, but that no value refers to. */
-    List<String> unreferenced(Collection<String> variables) {
-        String values = known.toString();
-        return variables.stream()
-                .filter(variable -> variable.startsWith(REFERENCED) && !values.contains("${" + variable + "}"))
-                .map(variable -> variable.substring(REFERENCED.length()))
-                .filter(words -> path(words.toLowerCase(Locale.ROOT)).isPresent())
-                .sorted()
-                .map(words ->
-                        "the environment variable EMQXDQ_%s is ignored, because no value refers to it; MQTT_DQ_%1$s sets that setting"
-                                .formatted(Printable.of(words)))
+    private static String nearest(String words) {
+        return "the nearest known one is " + variable(words);
+    }
+
+    private static String variable(String key) {
+        return "MQTT_DQ_" + words(key).toUpperCase(Locale.ROOT);
+    }
+
+    /** Restores the dots of the longest group that the words start with. */
+    private static String asKey(Settings<?> section, String words) {
+        return section.byKey().keySet().stream()
+                .map(key -> key.substring(0, key.lastIndexOf('.') + 1))
+                .filter(group -> words.startsWith(words(group)))
+                .max(Comparator.comparing(String::length))
+                .map(group -> group + words.substring(group.length()))
+                .orElse(words);
+    }
+
+    /** Adds the variable to each key that the advice quotes. */
+    private static String withVariables(String advice, Settings<?> section, String prefix) {
+        return QUOTED_KEY.matcher(advice).replaceAll(quoted -> {
+            String key = quoted.group(1);
+            if (section.byKey().containsKey(key)) {
+                return "$0 (" + Matcher.quoteReplacement(variable(prefix + key)) + ")";
+            }
+            boolean isFull = quoted.group().startsWith("'mqtt-dq.")
+                    || key.contains("<name>")
+                    || Settings.ALL.byKey().containsKey(key);
+            return isFull ? "$0 (" + variable(key) + ")" : "$0";
+        });
+    }
+
+    /**
+     * A warning for each {@code EMQXDQ_} variable that no value refers to, if it resembles a missing one or a setting.
+     * Any other may be meant for another file.
+     */
+    public List<String> unreferenced(Collection<String> variables) {
+        List<String> referenced = REFERENCE
+                .matcher(known.toString())
+                .results()
+                .map(reference -> reference.group(1))
                 .toList();
+        List<String> missing =
+                referenced.stream().filter(name -> !variables.contains(name)).toList();
+        List<String> warnings = new ArrayList<>();
+        for (String variable : new TreeSet<>(variables)) {
+            Matcher ours = REFERABLE.matcher(variable);
+            if (ours.matches() && !referenced.contains(variable)) {
+                NearestName.of(variable, missing)
+                        .filter(name -> NearestName.isTypo(variable, name))
+                        .map(name -> "the configuration refers to " + name)
+                        .or(() -> asSetting(ours.group(1), variables))
+                        .ifPresent(advice -> warnings.add("the environment variable " + Printable.of(variable)
+                                + " is ignored, because no value refers to it; " + advice));
+            }
+        }
+        return warnings;
+    }
+
+    private Optional<String> asSetting(String name, Collection<String> variables) {
+        String words = name.toLowerCase(Locale.ROOT);
+        if (path(words).isPresent()) {
+            return Optional.of("MQTT_DQ_" + Printable.of(name.toUpperCase(Locale.ROOT)) + " sets that setting");
+        }
+        return words.matches("(bridges|remotes)_.*")
+                ? Optional.of("settings have the prefix MQTT_DQ_, and " + advice(words, null, variables))
+                : Optional.empty();
     }
 
     /** The path of the setting that these underscore-separated words refer to. */

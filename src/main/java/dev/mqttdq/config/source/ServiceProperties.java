@@ -90,6 +90,9 @@ public record ServiceProperties(
         if (viewer.username().isEmpty() && !viewer.password().isEmpty()) {
             findings.warn("mqtt-dq.viewer.password is set without mqtt-dq.viewer.username");
         }
+        if (viewer.payloads() && viewer.password().isEmpty()) {
+            findings.warn("mqtt-dq.viewer.payloads has no effect without mqtt-dq.viewer.password");
+        }
     }
 
     private static ServiceProperties bind(PropertySources sources, Findings findings) {

@@ -453,6 +453,8 @@ public final class ConfigurationRules {
             findings.refuse("queues.enable", false, "must not be false if queues are declared");
         }
         check(queues.options().autoCreate(), "queues.auto_create", findings);
+        LikelyMistakes.ofTemplate(queues.options().autoCreate(), queues)
+                .forEach(warning -> findings.warn("queues." + warning));
         queues.listener().users().forEach((name, password) -> {
             if (password.value().startsWith("{noop}")) {
                 findings.warn(SettingsTree.item("queues.listener.users", name)

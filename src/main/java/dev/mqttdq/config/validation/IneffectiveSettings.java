@@ -8,11 +8,14 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -23,6 +26,8 @@ final class IneffectiveSettings {
 
     private static final Settings<BridgeSettings> BRIDGE = new Settings<>(BridgeSettings.class);
     private static final Settings<BrokerSettings> BROKER = new Settings<>(BrokerSettings.class);
+    private static final String DEFAULT_BASE_DIR =
+            Objects.requireNonNull(BRIDGE.byKey().get("queue.base_dir")).byDefault();
 
     /** @param keys matches the dependent keys */
     private record Rule<R>(Pattern keys, Predicate<R> isMet, String requirement) {
@@ -48,6 +53,14 @@ final class IneffectiveSettings {
                     "engine\\.(?!kafka\\.bootstrap_servers).*",
                     all -> all.engine().isShared(),
                     "engine.type = kafka"),
+            new Rule<>(
+                    "queues\\.(max_queue_count|gc_interval|\\w+_property|auto_create\\..*)",
+                    all -> all.queues().options().enable() != MessageQueuesSettings.Switch.OFF,
+                    "queues.enable = auto or true"),
+            new Rule<>(
+                    "cluster\\.timeout_ms",
+                    all -> all.cluster().enabled() || all.engine().isShared(),
+                    "cluster.enabled"),
             new Rule<>("cluster\\.peers", all -> all.cluster().enabled(), "cluster.enabled"));
 
     private static final List<Rule<MessageQueueSettings>> OF_QUEUE = List.of(
@@ -62,14 +75,29 @@ final class IneffectiveSettings {
 
     private static final List<Rule<BridgeSettings>> OF_BRIDGE = List.of(
             new Rule<>("batch\\.(?!listen_only).*", bridge -> bridge.batch().isEnabled(), "batch.topic"),
-            new Rule<>("proto_fallback", bridge -> bridge.protoVer() == ProtocolVersion.V5, "proto_ver = v5"),
             new Rule<>(
                     "proto_fallback",
-                    bridge -> bridge.site() == null && bridge.maxHops() == 0,
+                    bridge -> !bridge.protoFallback() || bridge.protoVer() == ProtocolVersion.V5,
+                    "proto_ver = v5"),
+            new Rule<>(
+                    "proto_fallback",
+                    bridge -> !bridge.protoFallback() || (bridge.site() == null && bridge.maxHops() == 0),
                     "removing site and max_hops, which need MQTT 5"),
             new Rule<>(
                     "strip_prefix", bridge -> bridge.remoteTopic().value().contains("${"), "${topic} in remote_topic"),
-            new Rule<>("connect_on_demand", bridge -> bridge.poolSize() > 1, "a pool_size above 1"),
+            new Rule<>(
+                    "connect_on_demand",
+                    bridge -> !bridge.connectOnDemand() || bridge.poolSize() > 1,
+                    "a pool_size above 1"),
+            new Rule<>(
+                    "remote_session",
+                    bridge -> bridge.batch().isEnabled() || bridge.remoteQos().highest() != Qos.AT_MOST_ONCE,
+                    "a remote_qos above 0"),
+            new Rule<>(
+                    "proto_ver",
+                    bridge -> bridge.remote().link().clientid() == null
+                            || bridge.protoVer() == bridge.remote().protoVer(),
+                    "the same proto_ver on the remote, whose clientid allows only one connection"),
             new Rule<>(
                     "clientid_prefix|keepalive_s",
                     bridge -> bridge.remote().link().clientid() == null,
@@ -80,24 +108,37 @@ final class IneffectiveSettings {
             new Rule<>("primary_retry_s", broker -> broker.servers().size() > 1, "fallback_servers"),
             new Rule<>(
                     "clientid_prefix|topic_aliases", broker -> broker.link().clientid() == null, "removing clientid"),
-            new Rule<>("receive_maximum", broker -> broker.protoVer() == ProtocolVersion.V5, "MQTT 5"));
+            new Rule<>("receive_maximum", broker -> broker.protoVer() == ProtocolVersion.V5, "MQTT 5"),
+            new Rule<>(
+                    "watch_drops",
+                    broker -> !broker.watchDrops()
+                            || broker.profile() == null
+                            || !broker.profile().isHosted(),
+                    "a broker that publishes $SYS topics, which its profile rules out"));
 
     private final Set<String> implied;
+    private final Defaults defaults;
     private final Findings findings;
 
-    private IneffectiveSettings(Set<String> implied, Findings findings) {
+    private IneffectiveSettings(Set<String> implied, Defaults defaults, Findings findings) {
+        this.defaults = defaults;
         this.implied = implied;
         this.findings = findings;
     }
 
     static void warn(Configuration configuration, Findings findings) {
-        IneffectiveSettings check = new IneffectiveSettings(configuration.implied(), findings);
+        IneffectiveSettings check =
+                new IneffectiveSettings(configuration.implied(), configuration.defaults(), findings);
         check.apply(TOP_LEVEL, Settings.ALL, configuration, "");
         for (BridgeSettings bridge : configuration.bridges().values()) {
             String path = "bridges." + bridge.name() + ".";
             check.apply(OF_BRIDGE, BRIDGE, bridge, path);
             check.apply(amongOthers(configuration), BRIDGE, bridge, path);
             check.checkExclusions(configuration, bridge, path);
+            // This setting is resolved against the data directory, so it never equals its default.
+            if (configuration.engine().isShared() && !bridge.queue().baseDir().endsWith(DEFAULT_BASE_DIR)) {
+                findings.warn(path + "queue.base_dir has no effect without engine.type = disk");
+            }
         }
         for (BrokerSettings broker : configuration.brokers()) {
             check.apply(OF_BROKER, BROKER, broker, broker.key() + ".");
@@ -106,7 +147,7 @@ final class IneffectiveSettings {
     }
 
     static void warn(MessageQueueSettings queue, Findings findings) {
-        new IneffectiveSettings(Set.of(), findings).apply(OF_QUEUE, Settings.QUEUE, queue, "");
+        new IneffectiveSettings(Set.of(), Defaults.V1, findings).apply(OF_QUEUE, Settings.QUEUE, queue, "");
     }
 
     private static boolean forwardsCanary(Configuration all) {
@@ -147,7 +188,7 @@ final class IneffectiveSettings {
                 String first = configuration.shown(path + "filter_topic", received.get(0));
                 findings.warn(key + " has no effect: no topic of filter_topic matches " + shown
                         + "; write the whole topic at the source"
-                        + (first.endsWith("/#")
+                        + (first.endsWith("/#") && !shown.startsWith("/")
                                 ? ", as in " + Printable.of(first).replace("#", shown)
                                 : ""));
             } else if (received.stream().map(FilterLevels::new).anyMatch(levels::covers)) {
@@ -157,14 +198,16 @@ final class IneffectiveSettings {
         }
     }
 
-    /** None for the local broker, for an exact client ID, which has both roles, and for a remote that has no bridge yet. */
+    /** None for an exact client ID, which has both roles, and for a broker that has no bridge yet. */
     private static List<Rule<BrokerSettings>> ofRole(Configuration configuration, BrokerSettings broker) {
         List<BridgeSettings> sending = bridges(configuration, BridgeSettings::remote, broker);
         List<BridgeSettings> receiving = bridges(configuration, BridgeSettings::source, broker);
-        if (broker.isLocal() || broker.link().clientid() != null || (sending.isEmpty() && receiving.isEmpty())) {
+        if (broker.link().clientid() != null || (sending.isEmpty() && receiving.isEmpty())) {
             return List.of();
         }
-        boolean subscribes = !receiving.isEmpty()
+        // Queues that are created at runtime subscribe at the local broker, and the listener publishes there.
+        boolean subscribes = broker.isLocal()
+                || !receiving.isEmpty()
                 || configuration.queues().declared().values().stream()
                         .anyMatch(queue -> queue.sourceName().equals(broker.name()))
                 || broker.name().equals(configuration.fleet().source());
@@ -172,6 +215,9 @@ final class IneffectiveSettings {
                 sending.stream().anyMatch(bridge -> bridge.remoteSession() == BridgeSettings.RemoteSession.PERSISTENT);
         boolean publishes = !sending.isEmpty()
                 || receiving.stream().anyMatch(BridgeSettings::unbatch)
+                || (broker.isLocal()
+                        && configuration.queues().listener().rules().stream()
+                                .anyMatch(MessageQueuesSettings.Rule::publish))
                 || configuration.notifying().at().contains(broker.name());
         String asSource = "a bridge that has this remote as its source";
         return List.of(
@@ -181,7 +227,9 @@ final class IneffectiveSettings {
                         asSource),
                 new Rule<>(
                         "retain_handling",
-                        any -> receiving.isEmpty() || !receiving.stream().allMatch(BridgeSettings::restoreRetained),
+                        any -> broker.isLocal()
+                                || receiving.isEmpty()
+                                || !receiving.stream().allMatch(BridgeSettings::restoreRetained),
                         "a bridge that leaves restore_retained off"),
                 new Rule<>(
                         "session_expiry_s",
@@ -190,7 +238,12 @@ final class IneffectiveSettings {
                 new Rule<>(
                         "fallback_servers|max_bytes_per_second|connections|topic_aliases",
                         any -> publishes,
-                        "a bridge that publishes to this remote"));
+                        "a bridge that publishes to this " + (broker.isLocal() ? "broker" : "remote")),
+                new Rule<>(
+                        "topic_aliases",
+                        any -> sending.isEmpty()
+                                || sending.stream().anyMatch(bridge -> bridge.protoVer() == ProtocolVersion.V5),
+                        "a bridge with proto_ver = v5"));
     }
 
     private static List<BridgeSettings> bridges(
@@ -207,7 +260,8 @@ final class IneffectiveSettings {
                         .filter(setting -> rule.keys.matcher(setting.key()).matches()
                                 && setting.form() == Setting.Form.VALUE
                                 && !implied.contains(path + setting.key())
-                                && setting.differsFromDefault(record))
+                                && (setting.differsFromDefault(record)
+                                        || (defaults == Defaults.V2 && setting.hasV2Default())))
                         .forEach(setting ->
                                 findings.warn(path + setting.key() + " has no effect without " + rule.requirement));
             }

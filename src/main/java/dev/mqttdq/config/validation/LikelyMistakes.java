@@ -28,7 +28,7 @@ public final class LikelyMistakes {
     private static final Pattern EDGE_SPACE = Pattern.compile("^\\h|\\h\\z");
     private static final Pattern COMMA_BETWEEN_TOPICS = Pattern.compile("/[^/,]*+,\\p{L}[^/,]*+/");
     private static final Pattern FOREIGN_PLACEHOLDER =
-            Pattern.compile("(?i)\\$\\(?topic|\\$\\d|\\{[\\w. ]*+}|<topic>|%(?:topic|[ts])\\b");
+            Pattern.compile("(?i)\\$[({]? *topic|\\$\\d|\\{[\\w. ]*+}|<topic>|%(?:topic|[ts])\\b");
 
     private LikelyMistakes() {}
 
@@ -62,7 +62,13 @@ public final class LikelyMistakes {
                 warnOfSettingsOnRemote(configuration, bridge, findings);
             }
         }
+        String address = configuration.queues().listener().address();
+        if (address != null && address.matches("([^:]*|\\[.*]):\\d+")) {
+            findings.warn(
+                    "queues.listener.address has a port, so the listener cannot open; move it to queues.listener.port");
+        }
         IneffectiveSettings.warn(configuration, findings);
+        IneffectiveAcl.warn(configuration, findings);
     }
 
     /** The warnings about a queue, wherever it is defined. Each starts with a key of the queue. */
@@ -72,6 +78,17 @@ public final class LikelyMistakes {
         warnOfFilters("topic_filter", List.of(queue.topicFilter()), findings);
         IneffectiveSettings.warn(queue, findings);
         return findings.notices().stream().map(Notice::text).toList();
+    }
+
+    /** The same for the queues that a subscription creates. Each starts with a key of the queue options. */
+    public static List<String> ofTemplate(
+            MessageQueuesSettings.AutoCreate autoCreate, MessageQueuesSettings configured) {
+        MessageQueueSettings template = autoCreate.settings("", new TopicFilter("#"));
+        if (template == null) {
+            return List.of();
+        }
+        String path = template.lastValue() ? "auto_create.lastvalue." : "auto_create.regular.";
+        return ofQueue(template, configured).stream().map(path::concat).toList();
     }
 
     private static void warnOfFilters(String key, List<TopicFilter> filters, Findings findings) {

@@ -313,7 +313,8 @@ class EverySettingTest {
                                     .replace("remotes.<name>", "remotes.r")
                                     .replace("<name>", "q")
                             : "";
-                    boolean leadsOn = Stream.of(path + group + key, path + key, key)
+                    boolean leadsOn = Stream.of(
+                                    path + group + key, path + Settings.section(group) + "." + key, path + key, key)
                             .map(places::get)
                             .anyMatch(place -> place != null
                                     && (place.setting.type().accepts(value)
@@ -322,7 +323,8 @@ class EverySettingTest {
                     // The others name no single setting: a list, a section, or another action.
                     if (!leadsOn
                             && !advice.matches(
-                                    ".*(remove it|is part of|rules\\[]|one is '(remotes|users|rules|lastvalue)').*")) {
+                                    ".*(remove it|is part of|rules\\[]|one is '(remotes|users|rules|lastvalue)'"
+                                            + "|at 'queues.auto_create.regular'|'mqtt-dq.node-name').*")) {
                         wrong.add(path + group + name + " = " + value + ": " + advice);
                     }
                 })));
