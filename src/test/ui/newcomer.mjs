@@ -33,11 +33,12 @@ async function correctsTheWrongPassword(file) {
 }
 
 /** @param {string} name */
-async function createQueue(name) {
+async function createQueue(name, source = '') {
   await page.getByRole('link', {name: /^Queues/}).first().click();
   await page.getByRole('button', {name: 'New queue …'}).click();
   await page.getByLabel('name', {exact: true}).fill(name);
   await page.getByLabel('topic_filter').fill(`${name}/#`);
+  await page.getByLabel('source', {exact: true}).fill(source);
   await page.getByRole('button', {name: 'Create queue'}).click();
   await page.getByText('No client may consume this queue').waitFor();
   await guide.getByText(/^mosquitto_sub/).waitFor();
@@ -57,6 +58,20 @@ async function followsTheGuide(file) {
 
   await createQueue('invoices');
   assert.match(await guide.locator('li').first().innerText(), /^Put this rule first.*"worker".*\$queue\/invoices/s);
+}
+
+/** @param {string} file */
+async function publishesWithoutABroker(file) {
+  await createQueue('direct', 'listener');
+  const [rules, command] = await guide.locator('pre').allInnerTexts();
+  appendFileSync(file, `queues.listener.rules = [${rules}]\n`);
+  await guide.locator('li').nth(1).waitFor({state: 'detached'});
+  execFileSync('sh', ['-c', command.replace('_sub', '_pub').replace(/ -v .*/, ' -t direct/1 -m job')]);
+  assert.equal(execFileSync('sh', ['-c', `${command} -C 1 -W 30`], {encoding: 'utf8'}), 'direct/1 job\n');
+
+  const offline = JSON.stringify({name: 'q', limits: {}, stats: {problem: 'refused', local_connected: false}});
+  assert.match(await page.evaluate(`import('/ui/concerns.js').then(concerns => concerns.ofQueue(${offline}).todo)`),
+    /local\.server.*source to listener/);
 }
 
 async function predictsTheRules() {
@@ -82,6 +97,7 @@ try {
   await seesTheWarningAndTheRoute();
   await correctsTheWrongPassword(file);
   await followsTheGuide(file);
+  await publishesWithoutABroker(file);
   await predictsTheRules();
   assert.deepEqual(troubles, []);
 } finally {

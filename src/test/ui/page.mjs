@@ -208,7 +208,7 @@ const states = {
     await picture('refused');
     forgive('400');
     await page.getByLabel('topic_filter').fill('fresh/#');
-    await page.getByLabel('is_lastvalue').uncheck();
+    assert.equal(await page.getByLabel('is_lastvalue').isChecked(), false);
     await button('Create queue').click();
     await heading('fresh').waitFor();
 

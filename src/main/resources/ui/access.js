@@ -30,6 +30,18 @@ export function allowedConsumer({users = {}, rules = [], allow_anonymous: anonym
   return undefined;
 }
 
+/**
+ * Whether a rule lets some client publish a message that the queue stores.
+ *
+ * @param {ListenerSettings} listener
+ * @param {{topic_filter: string}} queue
+ */
+export function allowsPublishing({rules = []}, {topic_filter: filter}) {
+  // A common first level lets a leading wildcard match.
+  return rules.some(rule => rule.allow && rule.publish
+    && rule.topics.some(topic => applies(`$/${topic}`, `$/${filter}`, false)));
+}
+
 /** The subscriptions that consume a queue, the usual one first. @param {{name: string, topic_filter: string}} queue */
 export function topicsOf({name, topic_filter: filter}) {
   return name.startsWith('/') ? [`$q${name}`] : [`$queue/${name}`, `$queue/${name}/${filter}`];

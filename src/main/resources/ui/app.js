@@ -143,7 +143,7 @@ function App() {
         ? html`<${Editor} place=${place} config=${config} current=${data.config.generation} bridges=${data.bridges}
                           done=${text => setMessage({text, bad: false})} />`
         : page === 'queues'
-          ? html`<${QueuePages} isV2=${data.config.defaults === 'v2'} name=${place[0]} active=${active} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
+          ? html`<${QueuePages} name=${place[0]} active=${active} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
         : page === 'fleet'
           ? html`<${Fleet} act=${act} />`
         : page === 'clients'

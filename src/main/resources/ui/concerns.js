@@ -55,7 +55,7 @@ export function ofQueue(queue) {
   const used = Math.floor(usedOf(queue));
   const alone = stats.subscribers === 0 && stats.messages > 0;
   const common = {names: [name], place: addressOf.queue, waiting: stats.messages};
-  return stats.problem ? {...common, tone: queue.paused ? 'partial' : 'error', what: stats.problem}
+  return stats.problem ? {...common, tone: queue.paused ? 'partial' : 'error', what: stats.problem, todo: sourceAdvice(queue)}
     : used >= NEARLY ? {...common, tone: 'error',
       what: `${alone ? 'No consumers, and the queue' : 'The queue'} is ${used < 100 ? 'nearly ' : ''}full`,
       share: used,
@@ -64,6 +64,15 @@ export function ofQueue(queue) {
       todo: 'The listener needs a user with an ACL rule for it'}
     : alone ? {...common, tone: 'partial', what: 'No consumers', calm: true}
     : null;
+}
+
+function sourceAdvice({source, paused, stats}) {
+  if (paused || stats.local_connected || source === 'listener') {
+    return undefined;
+  }
+  return (source ?? 'local') === 'local'
+    ? 'The queue is not subscribed at the local broker: check local.server. To publish without a broker, set the queue\'s source to listener'
+    : `The queue is not subscribed at its source: check remotes.${source}`;
 }
 
 const worse = (one, other) => STATES.indexOf(one.tone) - STATES.indexOf(other.tone) || one.names[0].localeCompare(other.names[0], 'en', {numeric: true});

@@ -1,6 +1,6 @@
 // The steps from a queue without consumers to a working subscription.
 import {html} from './vendor/preact-htm.js';
-import {allowedConsumer, topicsOf} from './access.js';
+import {allowedConsumer, allowsPublishing, topicsOf} from './access.js';
 import * as api from './api.js';
 import {useLive} from './live.js';
 
@@ -11,7 +11,7 @@ const NEW_USER = 'worker';
 /** @param {string} word */
 const shellQuoted = word => /^[\w.:-]+$/.test(word) ? word : `'${word.replaceAll('\'', '\'\\\'\'')}'`;
 
-/** @param {{queue: {name: string, topic_filter: string}, settings: ListenerSettings, source: string}} props */
+/** @param {{queue: {name: string, topic_filter: string, source?: string}, settings: ListenerSettings, source: string}} props */
 export function ConsumerGuide({queue, settings, source}) {
   /** @type {{data: ?import('./connections.js').Listener}} */
   const {data: listener} = useLive(() => api.listener(''), () => {}, 2_000);
@@ -23,6 +23,10 @@ export function ConsumerGuide({queue, settings, source}) {
   const needsUser = !user && !settings.allow_anonymous;
   const consumer = allowed ?? {username: needsUser ? NEW_USER : user ?? '', clientid: '', topic: topicsOf(queue)[0]};
   const needsRule = !allowed && !(needsUser && allowedConsumer({...settings, users: {[NEW_USER]: ''}}, queue));
+  const rules = needsRule ? [rule(consumer.username, consumer.topic, false)] : [];
+  if (queue.source === 'listener' && !allowsPublishing(settings, queue)) {
+    rules.push(rule(consumer.username, queue.topic_filter, true));
+  }
   return html`
     <section class="card settings guide" aria-label="Connect a consumer">
       <h2>Connect a consumer</h2>
@@ -31,23 +35,34 @@ export function ConsumerGuide({queue, settings, source}) {
           <li>Hash a password.<pre>echo 'PASSWORD' | mqtt-dq hash</pre></li>
           <li>Add a user with that hash to <code>${source}</code>. These lines are HOCON, and need no restart.
             <pre>queues.listener.users.${NEW_USER} = "HASH"</pre></li>`}
-        ${needsRule && html`<${RuleStep} consumer=${consumer} settings=${settings} source=${source} />`}
+        ${rules.length > 0 && html`<${RuleStep} rules=${rules} settings=${settings} source=${source} />`}
         ${listener.port ? html`
           <li>Subscribe at mqtt-dq's listener, on port ${listener.port}. This removes the messages that it prints.
             <pre>${command(consumer, settings, listener.port)}</pre></li>` : html`
           <li>The listener is closed: ${listener.problem ?? 'check queues.listener.enabled'}.</li>`}
       </ol>
+      ${queue.source === 'listener' && html`<p>Publishers connect to the same port.</p>`}
       <p class="muted">If nothing arrives, <a href="#/clients">Clients</a> shows subscriptions and refusals.</p>
     </section>`;
 }
 
-/** @param {{consumer: {username: string, topic: string}, settings: ListenerSettings, source: string}} props */
-function RuleStep({consumer: {username, topic}, settings, source}) {
+/**
+ * @param {string} username
+ * @param {string} topic
+ * @param {boolean} publish
+ */
+function rule(username, topic, publish) {
   const user = username && `username = ${JSON.stringify(username)}, `;
-  const rule = `{ allow = true, ${user}topics = [${JSON.stringify(topic)}] }`;
+  return `{ allow = true, ${user}${publish ? 'publish = true, ' : ''}topics = [${JSON.stringify(topic)}] }`;
+}
+
+/** @param {{rules: string[], settings: ListenerSettings, source: string}} props */
+function RuleStep({rules, settings, source}) {
+  const several = rules.length > 1;
+  const text = rules.join(',\n  ');
   return settings.rules?.length
-    ? html`<li>Put this rule first in <code>queues.listener.rules</code>, in <code>${source}</code>.<pre>${rule}</pre></li>`
-    : html`<li>Add an ACL rule to <code>${source}</code>.<pre>queues.listener.rules = [${rule}]</pre></li>`;
+    ? html`<li>Put ${several ? 'these rules' : 'this rule'} first in <code>queues.listener.rules</code>, in <code>${source}</code>.<pre>${text}</pre></li>`
+    : html`<li>Add ${several ? 'these ACL rules' : 'an ACL rule'} to <code>${source}</code>.<pre>queues.listener.rules = [${text}]</pre></li>`;
 }
 
 /**

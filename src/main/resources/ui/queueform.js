@@ -29,19 +29,22 @@ const FIELDS = [
 ];
 
 /** Makes a queue, or changes what may be changed of one. */
-export function QueueForm({queue, isV2, onClose, onSaved}) {
+export function QueueForm({queue, onClose, onSaved}) {
   const dialog = useRef(null);
   const existing = queue.name !== undefined;
-  const [values, setValues] = useState(() => existing ? flat(queue) : {is_lastvalue: !isV2});
+  const [values, setValues] = useState(() => existing ? flat(queue) : {is_lastvalue: false});
   const [problem, setProblem] = useState(null);
+  const [saving, setSaving] = useState(false);
   useEffect(() => dialog.current.showModal(), []);
   const save = async event => {
     event.preventDefault();
+    setSaving(true);
     try {
       const saved = existing ? await api.changeQueue(queue.name, body(values)) : await api.createQueue(body(values));
       onSaved(saved.name, saved.warnings ?? []);
     } catch (refusal) {
       setProblem(refusal.message);
+      setSaving(false);
     }
   };
   const fields = FIELDS.filter(field => !(existing && field.once) && !(field.lastvalue && !values.is_lastvalue));
@@ -57,7 +60,7 @@ export function QueueForm({queue, isV2, onClose, onSaved}) {
         </div>
         <div class="actions">
           <button type="button" class="plain" onClick=${() => dialog.current.close()}>Cancel</button>
-          <button class="primary">${existing ? 'Save' : 'Create queue'}</button>
+          <button class="primary" disabled=${saving}>${saving ? 'Saving …' : existing ? 'Save' : 'Create queue'}</button>
         </div>
       </form>
     </dialog>`;

@@ -17,7 +17,7 @@ const byUrgency = (one, other) =>
   STATES.indexOf(toneOf(one)) - STATES.indexOf(toneOf(other)) || one.name.localeCompare(other.name, 'en', {numeric: true});
 
 /** The list of message queues, or one of them. */
-export function QueuePages({isV2, name, active, live: {data: queues, error, refresh}, history, view, setView, act}) {
+export function QueuePages({name, active, live: {data: queues, error, refresh}, history, view, setView, act}) {
   const [form, setForm] = useState(null);
   const [asked, setAsked] = useState(null);
   const [renaming, setRenaming] = useState(false);
@@ -37,8 +37,9 @@ export function QueuePages({isV2, name, active, live: {data: queues, error, refr
       ? html`<${QueueList} queues=${queues} history=${history} view=${view} setView=${setView} add=${() => setForm({})} />`
       : html`<${QueuePage} name=${name} queue=${queue} active=${active} track=${history.of(name)} act=${change} edit=${() => setForm(queue)}
                            rename=${() => setRenaming(true)} remove=${() => setAsked(queue)} />`}
-    ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} isV2=${isV2} onClose=${() => setForm(null)} onSaved=${(saved, warnings) => {
-      setNoted({name: saved, warnings});
+    ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} onClose=${() => setForm(null)} onSaved=${(saved, warnings) => {
+      // The page shows the source's current state, which this warning would outlast.
+      setNoted({name: saved, warnings: warnings.filter(warning => !warning.startsWith('nothing is stored yet'))});
       setForm(null);
       change(async () => {}, `${saved} saved.`);
       location.hash = addressOf.queue(saved);

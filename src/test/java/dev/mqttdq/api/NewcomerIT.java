@@ -14,7 +14,7 @@ import org.springframework.security.crypto.bcrypt.BCryptPasswordEncoder;
 
 /** Follows the web UI's advice in a real browser, against the whole service. */
 @Tag("slow")
-@RequiresPrograms({"mosquitto", "mosquitto_sub"})
+@RequiresPrograms({"mosquitto", "mosquitto_sub", "mosquitto_pub"})
 class NewcomerIT {
 
     @TempDir
