@@ -11,7 +11,10 @@ const NEW_USER = 'worker';
 /** @param {string} word */
 const shellQuoted = word => /^[\w.:-]+$/.test(word) ? word : `'${word.replaceAll('\'', '\'\\\'\'')}'`;
 
-/** @param {{queue: {name: string, topic_filter: string, source?: string}, settings: ListenerSettings, source: string}} props */
+/**
+ * @param {{queue: {name: string, topic_filter: string, source?: string}, settings: ListenerSettings,
+ *     source: string}} props
+ */
 export function ConsumerGuide({queue, settings, source}) {
   /** @type {{data: ?import('./connections.js').Listener}} */
   const {data: listener} = useLive(() => api.listener(''), () => {}, 2_000);

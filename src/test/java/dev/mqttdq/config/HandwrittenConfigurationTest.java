@@ -225,6 +225,7 @@ class HandwrittenConfigurationTest {
             delimiter = '|',
             value = {
                 "a:;\tb: 1 | not tabs",
+                "a:\u00a01;b: 2 | line 1 has a no-break space",
                 "a: 1;a: 2 | repeated",
                 "a: \"s3cret | not closed",
                 "a: *s3cret | starts with",

@@ -109,8 +109,18 @@ public final class ConfigFileFormats {
             }
             return tree;
         } catch (YAMLException e) {
-            throw new ConfigSyntaxException(describe(e));
+            throw new ConfigSyntaxException(describe(e) + noBreakSpaceIn(text));
         }
+    }
+
+    /** Text that was copied from a web page has them, and YAML reports the error on a later line. */
+    private static String noBreakSpaceIn(String text) {
+        int index = text.indexOf('\u00a0');
+        if (index < 0) {
+            return "";
+        }
+        long line = text.substring(0, index + 1).lines().count();
+        return "; line " + line + " has a no-break space, which YAML does not treat as a space";
     }
 
     /** The problem, if Spring failed to load one of its own YAML files. */
