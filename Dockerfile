@@ -24,4 +24,5 @@ ENV MQTT_DQ_DATA_DIR=/data MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=1048576
 USER 10001:10001
 VOLUME /data
 EXPOSE 8080 8081
-ENTRYPOINT ["java", "-XX:SharedArchiveFile=mqtt-dq.jsa", "-XX:+ExitOnOutOfMemoryError", "-Dimage.data-dir=/data", "-jar", "mqtt-dq.jar"]
+# The Tier4 thresholds keep the optimizing compiler from competing with the start, as in packaging/mqtt-dq.
+ENTRYPOINT ["java", "-XX:SharedArchiveFile=mqtt-dq.jsa", "-XX:Tier4InvocationThreshold=50000", "-XX:Tier4CompileThreshold=150000", "-XX:Tier4MinInvocationThreshold=6000", "-XX:Tier4BackEdgeThreshold=400000", "-XX:+ExitOnOutOfMemoryError", "-Dimage.data-dir=/data", "-jar", "mqtt-dq.jar"]

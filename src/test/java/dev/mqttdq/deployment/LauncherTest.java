@@ -117,6 +117,17 @@ class LauncherTest {
     }
 
     @Test
+    void delaysTheOptimizingCompilerLikeTheImage() throws IOException {
+        List<String> thresholds = Dockerfile.read(Path.of("Dockerfile")).last("ENTRYPOINT").array().stream()
+                .filter(word -> word.startsWith("-XX:Tier4"))
+                .toList();
+
+        assertThat(thresholds).isNotEmpty();
+        assertThat(launch(Map.of("JAVA_OPTIONS", "-Xmx1g")))
+                .containsSubsequence(String.join(" ", thresholds), "-Xmx1g");
+    }
+
+    @Test
     void commandsUseNoCache() throws IOException {
         assertThat(launch(Map.of(), "check", "bridges.conf")).doesNotContain("Serial");
         assertThat(directory.resolve("my cache")).doesNotExist();
