@@ -108,6 +108,7 @@ final class DeliveryWindow {
                 return Answer.NO_ROOM;
             }
             unwritten++;
+            packetIds.sent(packetId);
             resumable.remove(messageId);
             inflight.put(packetId, new InFlight(messageId, delivery.answer()));
         }
@@ -145,6 +146,8 @@ final class DeliveryWindow {
             if (message == null) {
                 // For the client that exchange is over, so a redelivery is a new one.
                 resumable.values().remove(packetId);
+            } else {
+                packetIds.acknowledged(packetId);
             }
         }
         if (message != null) {

@@ -36,6 +36,9 @@ final class PacketIds {
     /** The generation before, so that at least the last {@link #MIN_RETIRED} are remembered. */
     private BitSet retiredEarlier = new BitSet(0);
 
+    /** In flight on any connection. One that is half-open has not retired its IDs, although its client has left it. */
+    private final BitSet taken = new BitSet(0);
+
     private int position;
 
     /** Grows beyond the range only for a client with thousands of messages in flight. */
@@ -68,17 +71,44 @@ final class PacketIds {
         return range;
     }
 
-    /** Returns 0 if none is free. */
+    /**
+     * Returns 0 if none is free. Clients without a client ID may take the whole range together, and then share IDs.
+     *
+     * @param inFlight on the connection that will use the ID
+     */
     synchronized int next(IntPredicate inFlight) {
-        for (int tried = 0; tried < span || widen(); tried++) {
+        int id = firstFree(candidate -> inFlight.test(candidate) || taken.get(positionOf(candidate)));
+        while (id == 0) {
+            id = firstFree(inFlight);
+            if (id == 0 && !widen()) {
+                break;
+            }
+        }
+        return id;
+    }
+
+    private int firstFree(IntPredicate used) {
+        for (int tried = 0; tried < span; tried++) {
             int candidate = position % span;
             position = candidate + 1;
             int id = (firstId - 1 + candidate) % DeliveryWindow.LARGEST + 1;
-            if (!retired.get(candidate) && !retiredEarlier.get(candidate) && !inFlight.test(id)) {
+            if (!retired.get(candidate) && !retiredEarlier.get(candidate) && !used.test(id)) {
                 return id;
             }
         }
         return 0;
+    }
+
+    private int positionOf(int id) {
+        return Math.floorMod(id - firstId, DeliveryWindow.LARGEST);
+    }
+
+    synchronized void sent(int id) {
+        taken.set(positionOf(id));
+    }
+
+    synchronized void acknowledged(int id) {
+        taken.clear(positionOf(id));
     }
 
     private boolean widen() {
@@ -94,8 +124,7 @@ final class PacketIds {
             retired = new BitSet(0);
         }
         // The limit leaves IDs to use, whatever the window is.
-        ids.stream()
-                .limit(DeliveryWindow.LARGEST / 3)
-                .forEach(id -> retired.set(Math.floorMod(id - firstId, DeliveryWindow.LARGEST)));
+        ids.stream().limit(DeliveryWindow.LARGEST / 3).forEach(id -> retired.set(positionOf(id)));
+        ids.forEach(id -> taken.clear(positionOf(id)));
     }
 }

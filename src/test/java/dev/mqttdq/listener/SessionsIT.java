@@ -102,6 +102,24 @@ class SessionsIT {
         assertThat(fixture.queues.consumed("jobs")).containsExactly("first");
     }
 
+    /** Without a client ID there is no takeover, so the old connection lasts until its keep-alive timeout. */
+    @Test
+    void aPacketIdOfAHalfOpenConnectionIsNotUsedForAClientWithoutAnId() {
+        fixture.queues.publish("jobs", "t", "long");
+        WireClient before = connect(connect -> connect.clientId("").cleanSession(true));
+        before.subscribe("$queue/jobs");
+        int working = before.nextPublish().variableHeader().packetId();
+
+        WireClient after = connect(connect -> connect.clientId("").cleanSession(true));
+        after.subscribe("$queue/busy");
+        for (int i = 0; i <= PacketIds.RANGE_SIZE; i++) {
+            fixture.queues.publish("busy", "t", "short");
+            MqttPublishMessage job = after.nextPublish();
+            assertThat(job.variableHeader().packetId()).isNotEqualTo(working);
+            after.puback(job, 0);
+        }
+    }
+
     /** MQTT-4.4.0-1, MQTT-3.3.1-1 and MQTT-4.6.0-1. */
     @ParameterizedTest
     @EnumSource(names = {"MQTT_3_1_1", "MQTT_5"})
