@@ -2,7 +2,9 @@ package dev.mqttdq.listener.publish;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.ingress.direct.PublishTarget;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,29 +45,40 @@ public final class ConfiguredRouting implements Routing {
     private record Table(
             Configuration configuration,
             Map<String, QueueDefinition> queues,
+            Switch queuesEnabled,
             Map<Destination, Selection> selections,
             boolean hasLocalBroker) {
 
-        static Table of(Configuration configuration, Map<String, QueueDefinition> queues) {
+        static Table of(Configuration configuration, Map<String, QueueDefinition> queues, Switch queuesEnabled) {
             Map<Destination, Selection> selections = new LinkedHashMap<>();
             configuration
                     .listenerBridges()
                     .forEach(bridge -> selections.put(
                             new Destination(Destination.Kind.BRIDGE, bridge.name()), Selection.of(bridge)));
-            queues.forEach((name, queue) -> {
-                if (configuration.isListener(queue.settings().sourceName())) {
+            List<MessageQueueSettings> all = withDeclared(queues, configuration);
+            for (MessageQueueSettings queue : all) {
+                if (queuesEnabled != Switch.OFF && configuration.isListener(queue.sourceName())) {
                     selections.put(
-                            new Destination(Destination.Kind.QUEUE, name),
-                            Selection.of(queue.settings().topicFilter()));
+                            new Destination(Destination.Kind.QUEUE, queue.name()), Selection.of(queue.topicFilter()));
                 }
-            });
-            return new Table(
-                    configuration,
-                    queues,
-                    selections,
-                    configuration.hasLocalBroker(queues.values().stream()
-                            .map(QueueDefinition::settings)
-                            .toList()));
+            }
+            return new Table(configuration, queues, queuesEnabled, selections, configuration.hasLocalBroker(all));
+        }
+
+        /** The registry gets a declared queue only after the configuration is active. */
+        private static List<MessageQueueSettings> withDeclared(
+                Map<String, QueueDefinition> queues, Configuration configuration) {
+            List<MessageQueueSettings> registered =
+                    queues.values().stream().map(QueueDefinition::settings).toList();
+            Stream<MessageQueueSettings> missing = configuration.queues().declared().values().stream()
+                    .filter(declared -> registered.stream().noneMatch(known -> isSameQueue(declared, known)));
+            return Stream.concat(registered.stream(), missing).toList();
+        }
+
+        private static boolean isSameQueue(MessageQueueSettings one, MessageQueueSettings other) {
+            return one.name().equals(other.name())
+                    || one.name().equals(other.renamedFrom())
+                    || other.name().equals(one.renamedFrom());
         }
     }
 
@@ -81,7 +95,8 @@ public final class ConfiguredRouting implements Routing {
         this.instances = instances;
         this.network = network;
         this.nanoTime = nanoTime;
-        table = Table.of(configurations.get(), registry.byName());
+        table = Table.of(
+                configurations.get(), registry.byName(), registry.options().enable());
     }
 
     /** Forwarders call it too, from their own threads. */
@@ -89,9 +104,12 @@ public final class ConfiguredRouting implements Routing {
     private Table table() {
         Configuration configuration = configurations.get();
         Map<String, QueueDefinition> queues = registry.byName();
+        Switch queuesEnabled = registry.options().enable();
         Table current = table;
-        if (current.configuration != configuration || current.queues != queues) {
-            current = Table.of(configuration, queues);
+        if (current.configuration != configuration
+                || current.queues != queues
+                || current.queuesEnabled != queuesEnabled) {
+            current = Table.of(configuration, queues, queuesEnabled);
             table = current;
         }
         return current;

@@ -1,0 +1,84 @@
+package dev.mqttdq.listener.publish;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.config.source.ConfigFileFormats;
+import dev.mqttdq.ingress.direct.ListenerSources;
+import dev.mqttdq.queues.registry.QueueRegistry;
+import dev.mqttdq.store.disk.file.DiskCatalog;
+import dev.mqttdq.testkit.OneInstance;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.core.env.AbstractEnvironment;
+
+/** The registry follows a new configuration later, on the thread of the queue manager. */
+class ConfiguredRoutingTest {
+
+    private static final String SITE = """
+            defaults = v2
+            remotes.cloud.server = "cloud:1883"
+            bridges.up { source = listener, remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
+            """;
+    private static final String AUDIT = "queues.declare.audit { source = listener, topic_filter = \"devices/#\" }";
+
+    private Configuration configuration;
+    private QueueRegistry registry;
+    private Routing routing;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        load("");
+        registry = QueueRegistry.open(new DiskCatalog(directory), configuration.queues());
+        routing = new ConfiguredRouting(
+                () -> configuration, registry, new ListenerSources(), new OneInstance(), null, () -> 0);
+    }
+
+    private void load(String more) {
+        configuration = ConfigurationLoader.ofService(new AbstractEnvironment() {}, name -> null)
+                .load(ConfigFileFormats.parse("site.conf", SITE + more));
+    }
+
+    private void apply(String more) {
+        load(more);
+        registry.configured(configuration.queues());
+    }
+
+    private List<String> destinations() {
+        return routing.destinations("devices/1").stream()
+                .map(Destination::toString)
+                .toList();
+    }
+
+    @Test
+    void aDeclaredQueueIsADestinationBeforeTheRegistryHasIt() {
+        load(AUDIT);
+
+        assertThat(destinations()).containsExactly("bridge up", "queue audit");
+    }
+
+    @Test
+    void aQueueThatIsBeingRenamedIsOneDestination() {
+        String renamed = "queues.declare.log { source = listener, topic_filter = \"devices/#\", renamed_from = audit }";
+        apply(AUDIT);
+
+        load(renamed);
+        assertThat(destinations()).containsExactly("bridge up", "queue audit");
+        apply(renamed);
+        assertThat(destinations()).containsExactly("bridge up", "queue log");
+    }
+
+    @Test
+    void publishersDoNotWaitForQueuesThatAreSwitchedOff() {
+        apply(AUDIT);
+
+        apply("queues.enable = false");
+        assertThat(destinations()).containsExactly("bridge up");
+        apply("");
+        assertThat(destinations()).containsExactly("bridge up", "queue audit");
+    }
+}
