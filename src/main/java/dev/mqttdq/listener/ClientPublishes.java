@@ -57,6 +57,14 @@ final class ClientPublishes implements PacketFramer.Gate {
     private @Nullable Future<?> transferTimer;
     private boolean wasPaused;
     private long largeBytesAtSilence;
+
+    /**
+     * An MQTT 3 connection closes at a refusal (MQTT 3.1.1 section 3.3.5), and the client sends that message again. The
+     * messages before it are acknowledged first and those behind it are not stored, or each reconnect would duplicate
+     * them.
+     */
+    private boolean refusing;
+
     private boolean closed;
 
     ClientPublishes(
@@ -150,6 +158,11 @@ final class ClientPublishes implements PacketFramer.Gate {
         PublishBudget.Reservation memory = Objects.requireNonNull(reserved);
         reserved = null;
         wasPaused = false;
+        boolean isResent = publish.qos() != Qos.AT_MOST_ONCE;
+        if (refusing && isResent) {
+            memory.release();
+            return;
+        }
         boolean qos2 = publish.qos() == Qos.EXACTLY_ONCE;
         Publication publication = qos2 ? session.repeats().original(publish) : null;
         if (publication != null) {
@@ -162,12 +175,13 @@ final class ClientPublishes implements PacketFramer.Gate {
         }
         boolean deniedWithoutCode = !mqtt5 && publication.outcome() == Outcome.DENIED;
         boolean ignored = deniedWithoutCode && publish.topic().startsWith(BRIDGE_STATE);
-        if (publish.qos() != Qos.AT_MOST_ONCE) {
-            unacknowledged.add(new Unacknowledged(publish.packetId(), publish.qos(), publication, ignored));
+        if (!mqtt5 && !ignored) {
+            refusing |= deniedWithoutCode
+                    || isResent
+                            && context.routing().destinations(publish.topic()).isEmpty();
         }
-        if (deniedWithoutCode && !ignored) {
-            // MQTT 3.1.1 section 3.3.5 leaves the choice between acknowledging it and this.
-            client.violated(Disconnect.NOT_AUTHORIZED, "PUBLISH denied by the ACL rules");
+        if (isResent || deniedWithoutCode && !ignored) {
+            unacknowledged.add(new Unacknowledged(publish.packetId(), publish.qos(), publication, ignored));
         }
     }
 
@@ -203,6 +217,9 @@ final class ClientPublishes implements PacketFramer.Gate {
         client.respond(packets, 1 + packets.readableBytes() / BYTES_PER_RESPONSE);
         if (closed) {
             client.violated(Disconnect.UNSPECIFIED_ERROR, "MQTT 3 has no other way to refuse a message");
+        } else if (refusing && unacknowledged.isEmpty()) {
+            // A reload has routed the message after all, and the client has to resend those behind it.
+            client.disconnect(Disconnect.SERVER_BUSY);
         }
     }
 

@@ -28,6 +28,7 @@ import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** PUBLISH from a client. The statement numbers are those of MQTT 5.0. */
@@ -149,6 +151,25 @@ class PublishIT {
         assertThat(fixture.refusedPublishes("rejected")).isOne();
     }
 
+    /** The client resends the refused message at every reconnect, with all that are unacknowledged around it. */
+    @ParameterizedTest
+    @CsvSource({"a/secret/1, 1", "a/secret/1, 0", "nowhere, 1"})
+    void anMqtt3RefusalLeavesNoStoredMessageUnacknowledged(String topic, int qos) {
+        CompletableFuture<BitSet> write = a.stall();
+        try (WireClient old = WireClient.mqtt3(fixture.port(), "old")) {
+            old.publish("a/1", "before", 1, 1);
+            old.publish(topic, "refused", qos, 2);
+            old.publish("a/1", "after", 1, 3);
+            old.ping();
+
+            write.complete(new BitSet());
+
+            assertThat(old.nextReply(PUBACK, 1)).isZero();
+            assertThatThrownBy(old::next).hasMessageContaining("closed the connection");
+        }
+        assertThat(a.texts()).containsExactly("before");
+    }
+
     /** MQTT-4.3.3-10 to MQTT-4.3.3-12, and MQTT-4.3.2-5. */
     @Test
     void aPacketIdMeansTheSameMessageOnlyWithQos2AndUntilItsRelease() {
@@ -222,7 +243,9 @@ class PublishIT {
     void acceptsALargePublishInOneWebSocketFrame() {
         byte[] payload = new byte[1_000_003];
         new Random(1).nextBytes(payload);
-        try (Publisher paho = Publisher.to("ws://127.0.0.1:" + fixture.webSocketPort() + "/mqtt")) {
+        // Paho allows the WebSocket handshake only one second.
+        try (Publisher paho = await().ignoreExceptions()
+                .until(() -> Publisher.to("ws://127.0.0.1:" + fixture.webSocketPort() + "/mqtt"), Objects::nonNull)) {
             paho.publish("a/1", payload, 1, false, new org.eclipse.paho.mqttv5.common.packet.MqttProperties());
             assertThat(paho.awaitAcknowledged()).isZero();
         }
