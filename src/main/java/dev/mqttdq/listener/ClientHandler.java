@@ -122,7 +122,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         if (!over) {
-            session.publishes().flush();
+            context.batches().flushAfterThisTurn(session.publishes());
         }
     }
 

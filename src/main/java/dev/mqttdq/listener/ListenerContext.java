@@ -2,6 +2,7 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.Routing;
+import dev.mqttdq.listener.publish.SharedBatches;
 import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
@@ -31,6 +32,7 @@ record ListenerContext(
         ListenerReports reports,
         Sessions sessions,
         Routing routing,
+        SharedBatches batches,
         PublishBudget budget,
         TaskLoop loop,
         InstantSource clock,
@@ -59,6 +61,7 @@ record ListenerContext(
                 reports,
                 new Sessions(limits.connections(), random),
                 environment.routing(),
+                new SharedBatches(loop),
                 new PublishBudget(publishBytes, limits.packetBytes()),
                 loop,
                 InstantSource.system(),

@@ -49,6 +49,7 @@ final class Session implements PublishQueue.Owner {
                 .newAccount(() -> ifConnected(client -> client.publishes().resumeReading()));
         publishes = new PublishQueue(
                 context.routing(),
+                context.batches(),
                 context.loop(),
                 this,
                 Destination.ofUsername(name.username()),

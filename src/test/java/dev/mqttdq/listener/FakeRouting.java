@@ -19,11 +19,11 @@ public final class FakeRouting implements Routing {
     static final int MAX_PACKET_BYTES = 4 << 20;
 
     /** Null while the bridge is not running. */
-    volatile Store a = new Store();
+    public volatile Store a = new Store();
 
     volatile Store b = new Store();
 
-    static final class Store implements PublishTarget {
+    public static class Store implements PublishTarget {
 
         final List<InboundPublish> received = Collections.synchronizedList(new ArrayList<>());
         private volatile CompletableFuture<BitSet> result = CompletableFuture.completedFuture(new BitSet());

@@ -62,6 +62,7 @@ public final class PublishQueue {
     }
 
     private final Routing routing;
+    private final SharedBatches shared;
     private final TaskLoop loop;
     private final Owner owner;
     private final @Nullable Destination fixed;
@@ -80,8 +81,15 @@ public final class PublishQueue {
      * @param fixed the only destination if the client is an instance; null to route by topic
      * @param maxWait for a destination that is not running; then the client is disconnected, and may find another instance
      */
-    public PublishQueue(Routing routing, TaskLoop loop, Owner owner, @Nullable Destination fixed, Duration maxWait) {
+    public PublishQueue(
+            Routing routing,
+            SharedBatches shared,
+            TaskLoop loop,
+            Owner owner,
+            @Nullable Destination fixed,
+            Duration maxWait) {
         this.routing = routing;
+        this.shared = shared;
         this.loop = loop;
         this.owner = owner;
         this.fixed = fixed;
@@ -183,9 +191,10 @@ public final class PublishQueue {
         List<InboundPublish> publishes = new ArrayList<>(batch.size());
         batch.forEach(entry -> publishes.add(owner.prepare(entry.publish, destination)));
         batchesInFlight++;
-        Objects.requireNonNull(inUse.get(destination))
-                .store(publishes)
-                .whenComplete((rejected, failure) -> loop.execute(() -> stored(destination, batch, rejected, failure)));
+        shared.store(
+                Objects.requireNonNull(inUse.get(destination)),
+                publishes,
+                (rejected, failure) -> stored(destination, batch, rejected, failure));
     }
 
     private void stored(Destination destination, List<Entry> batch, BitSet rejected, @Nullable Throwable failure) {
