@@ -198,7 +198,7 @@ final class FakeQueues implements QueueSubscriptions, AutoCloseable {
                         return;
                     }
                     case NO_ROOM -> member.ready = false;
-                    case TOO_LARGE -> held.rejectedBy.add(member);
+                    case TOO_LARGE, OWN_MESSAGE -> held.rejectedBy.add(member);
                 }
                 held.holder = null;
             }
