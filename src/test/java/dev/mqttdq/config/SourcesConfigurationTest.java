@@ -73,6 +73,12 @@ class SourcesConfigurationTest {
         assertThatThrownBy(() -> load(DIRECT + more)).hasMessageContaining(cause);
     }
 
+    @Test
+    void warnsIfTheAcknowledgementPrecedesTheFsync() {
+        assertThat(load(DIRECT + "bridges.up.queue.sync = os").notices())
+                .anyMatch(notice -> notice.text().contains("acknowledges publishers before the fsync"));
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"bridges.up.filter_topic = sensors", "queues.listener.allow_anonymous = false"})
     void warnsIfNobodyMayPublish(String more) {

@@ -7,6 +7,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.TopicFilter;
@@ -27,6 +28,10 @@ public final class SourceRules {
                         path + ".restore_retained",
                         true,
                         "must be false with source = listener, which keeps no retained messages");
+            }
+            if (bridge.queue().sync() != StorageSettings.Sync.ALWAYS) {
+                findings.warn(path + ".queue.sync = os acknowledges publishers before the fsync, so a power failure"
+                        + " loses acknowledged messages; remove the setting");
             }
         }
         configuration.queues().declared().forEach((name, queue) -> {
@@ -56,8 +61,7 @@ public final class SourceRules {
         if (listener.enabled() == MessageQueuesSettings.Switch.OFF) {
             findings.refuse(
                     path + ".source",
-                    BrokerSettings.LISTENER,
-                    "needs queues.listener.enabled = auto or true; with Helm, set the chart value of that name");
+                    "needs queues.listener.enabled = auto or true; with Helm, set that chart value to true");
         } else if (!listener.allowAnonymous() && listener.users().isEmpty()) {
             findings.warn(
                     path + " receives nothing, because nobody can connect to the listener; add queues.listener.users");
