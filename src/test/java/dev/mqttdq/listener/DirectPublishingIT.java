@@ -99,6 +99,26 @@ class DirectPublishingIT {
 
     @Test
     @Tag("slow")
+    void aFullQueueDropsItsOldestMessagesAndCountsThem() {
+        String queue = "queues.declare.few { source = listener, topic_filter = \"devices/#\", is_lastvalue = false,"
+                + " limits.max_message_count = 5 }";
+        try (DirectSite site = new DirectSite("overflow", directory, queue);
+                ServiceProcess service = start(site);
+                WireClient device = WireClient.mqtt5(site.port, "device");
+                WireClient consumer = WireClient.mqtt5(site.port, "consumer")) {
+            for (int id = 1; id <= 20; id++) {
+                device.publish("devices/1", "reading " + id, 1, id);
+                assertThat(device.nextReply(MqttMessageType.PUBACK, id)).isZero();
+            }
+
+            service.queues().await("few", counts -> counts.messages() == 5 && counts.dropped() == 15);
+            consumer.subscribe("$queue/few");
+            assertThat(WireClient.text(consumer.nextPublish())).isEqualTo("reading 16");
+        }
+    }
+
+    @Test
+    @Tag("slow")
     void queuesTakeMessagesFromTheListenerAndFromARemote() {
         try (DirectSite site = new DirectSite(
                 "queues",
