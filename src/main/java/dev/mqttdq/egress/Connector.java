@@ -3,21 +3,17 @@ package dev.mqttdq.egress;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.batch.BatchSender;
 import dev.mqttdq.egress.feed.ConnectorContext;
-import dev.mqttdq.egress.feed.Delivery;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.feed.PartitionFeeds;
 import dev.mqttdq.egress.flow.FlowStats;
-import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.send.ConnectorState;
 import dev.mqttdq.egress.send.MessageSender;
 import dev.mqttdq.egress.send.Sender;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -58,7 +54,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     private final CoalescedTask pumpTask;
     private final PartitionFeeds feeds;
 
-    private final Sender sender;
+    private final Sender<?> sender;
     private final ConnectorHealth health;
     private final ConnectionDemand demand;
     private final SessionResumption resumption;
@@ -71,12 +67,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     private @Nullable Runnable afterRotation;
     private volatile ConnectorSnapshot snapshot;
 
-    Connector(
-            ConnectorContext context,
-            int index,
-            BridgeSettings settings,
-            RateLimit bridgeRate,
-            List<PartitionQueue> partitions) {
+    Connector(ConnectorContext context, int index, BridgeSettings settings, List<PartitionQueue> partitions) {
         this.context = context;
         this.index = index;
         this.settings = settings;
@@ -94,9 +85,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
                 partitions, queue -> new PartitionFeed(queue, loop, this::pump, network.held(), () -> this.settings));
 
         Sender.Parts parts = new Sender.Parts(context, loop, feeds, pumpTask, this::remoteResponded);
-        sender = settings.batch().isEnabled()
-                ? new BatchSender(parts, settings, bridgeRate)
-                : new MessageSender(parts, settings, bridgeRate);
+        sender = settings.batch().isEnabled() ? new BatchSender(parts, settings) : new MessageSender(parts, settings);
 
         resumption = new SessionResumption(settings, network.random());
         session = SupervisedConnection.publishing(
@@ -157,9 +146,9 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         pump();
     }
 
-    void reconfigure(BridgeSettings settings, RateLimit bridgeRate) {
+    void reconfigure(BridgeSettings settings) {
         this.settings = settings;
-        sender.reconfigure(settings, bridgeRate);
+        sender.reconfigure(settings);
 
         pump();
     }
@@ -317,11 +306,8 @@ final class Connector implements ConnectionListener<PublishingConnection> {
 
     /** Keeps the deliveries for a resumed session, or requeues their messages. */
     private void interruptInflight(RemoteException reason, boolean proven) {
-        List<Delivery> inflight = feeds.inflight();
         sender.disconnected(reason);
-        boolean resumable = !paused
-                && !sender.isRestricted()
-                && inflight.stream().anyMatch(delivery -> delivery.publish().qos() == Qos.EXACTLY_ONCE);
+        boolean resumable = !paused && !sender.isRestricted() && sender.hasQos2Inflight();
         if ((!resumable || !resumption.suspend()) && sender.interrupt(reason, proven)) {
             session.proved();
             session.reconnectAfter(context.hangUps().reconnectDelay());
@@ -347,8 +333,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
                     why,
                     sender.inflightMessages());
             resumption.abandon();
-            sender.requeue(new PublishFailure(
-                    PublishFailure.Kind.INTERRUPTED, new RemoteException(Reason.CONNECTION_LOST, "session lost")));
+            sender.requeue(new RemoteException(Reason.CONNECTION_LOST, "session lost"));
         }
     }
 

@@ -12,7 +12,7 @@ final class ConnectorHealth {
 
     private final int index;
     private final SupervisedConnection session;
-    private final Sender sender;
+    private final Sender<?> sender;
     private @Nullable DeliveryProblem connectionProblem =
             new DeliveryProblem(Cause.NOT_CONNECTED_YET, "not connected yet");
     private @Nullable String server;
@@ -20,7 +20,7 @@ final class ConnectorHealth {
     /** Between the shared connection and its own, which is neither an outage nor a reconnect. */
     private boolean moving;
 
-    ConnectorHealth(int index, SupervisedConnection session, Sender sender) {
+    ConnectorHealth(int index, SupervisedConnection session, Sender<?> sender) {
         this.index = index;
         this.session = session;
         this.sender = sender;

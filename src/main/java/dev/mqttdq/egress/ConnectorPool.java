@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -40,6 +41,7 @@ public final class ConnectorPool {
     private final ClientRuntime runtime;
     private final ConnectionLog connections;
     private final HangUpPolicy hangUps;
+    private final AtomicReference<RateLimit> rate;
     private final List<Connector> connectors;
 
     /**
@@ -58,6 +60,7 @@ public final class ConnectorPool {
         connections = new ConnectionLog(settings.name(), nanoTime);
         hangUps =
                 new HangUpPolicy(settings.name(), new BackOff(runtime.network().random()), nanoTime.getAsLong());
+        rate = new AtomicReference<>(new RateLimit(settings.maxPublishRate()));
         ConnectorContext context = new ConnectorContext(
                 runtime,
                 outbound,
@@ -65,11 +68,11 @@ public final class ConnectorPool {
                 connections,
                 new RepeatedWarning(nanoTime),
                 new RepeatedWarning(nanoTime),
-                hangUps);
-        RateLimit rateLimit = new RateLimit(settings.maxPublishRate());
+                hangUps,
+                rate);
         int size = settings.poolSize();
         connectors = IntStream.range(0, size)
-                .mapToObj(index -> new Connector(context, index, settings, rateLimit, every(size, index, partitions)))
+                .mapToObj(index -> new Connector(context, index, settings, every(size, index, partitions)))
                 .toList();
     }
 
@@ -130,8 +133,8 @@ public final class ConnectorPool {
 
     /** Applies settings that need no reconnect. */
     public void reconfigure(BridgeSettings settings) {
-        RateLimit rateLimit = new RateLimit(settings.maxPublishRate());
-        onEach(connector -> connector.reconfigure(settings, rateLimit));
+        rate.set(new RateLimit(settings.maxPublishRate()));
+        onEach(connector -> connector.reconfigure(settings));
     }
 
     /** Stops sending, waits up to {@code grace} for the messages in flight, then disconnects. */

@@ -1,7 +1,7 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.egress.feed.Delivery;
 import dev.mqttdq.egress.retry.PublishAttempt;
+import dev.mqttdq.egress.send.Delivery;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.messaging.support.ChannelInterceptor;
 

@@ -1,9 +1,6 @@
 package dev.mqttdq.egress.batch;
 
-import dev.mqttdq.egress.feed.Transmission;
-import dev.mqttdq.egress.flow.LinkShare;
-import dev.mqttdq.egress.retry.PublishFailure;
-import dev.mqttdq.egress.retry.RetryPolicy;
+import dev.mqttdq.egress.send.Transmission;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.store.DropReason;
@@ -17,9 +14,8 @@ final class BatchDelivery extends Transmission {
     private final BatchPacker.Packed batch;
     private boolean accepted;
 
-    BatchDelivery(
-            BatchSender sender, BatchPacker.Packed batch, OutboundPublish publish, LinkShare.Sent sent, int number) {
-        super(publish, sent, number);
+    BatchDelivery(BatchSender sender, BatchPacker.Packed batch, OutboundPublish publish, int number) {
+        super(sender, publish, number);
         this.sender = sender;
         this.batch = batch;
     }
@@ -33,20 +29,10 @@ final class BatchDelivery extends Transmission {
         return accepted;
     }
 
+    /** Ignores a response that a shared connection delivers after the connector has stopped. */
     @Override
     public void accept(@Nullable RemoteException rejection) {
-        sender.loop.runNow(
-                () -> complete(rejection == null ? null : new PublishFailure(PublishFailure.Kind.REJECTED, rejection)));
-    }
-
-    @Override
-    protected void completed(@Nullable PublishFailure failure) {
-        sender.completed(this, failure);
-    }
-
-    @Override
-    public RetryPolicy policy() {
-        return sender.retryPolicy();
+        sender.loop.runNow(() -> super.accept(rejection));
     }
 
     @Override

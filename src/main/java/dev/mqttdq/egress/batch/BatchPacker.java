@@ -21,7 +21,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -47,28 +46,29 @@ final class BatchPacker {
     /** @param bytesBefore the size of its messages as separate packets */
     record Packed(long number, List<StreamCursor.Section> sections, byte[] payload, long bytesBefore) {
 
+        StreamCursor.Section first() {
+            return sections.get(0);
+        }
+
         boolean startsAt(String stream, long position) {
-            return sections.get(0).header.id().equals(stream)
-                    && sections.get(0).messages.get(0).offset() == position;
+            return first().header().id().equals(stream) && first().firstOffset() == position;
         }
 
         int messages() {
             return sections.stream()
-                    .mapToInt(section -> section.messages.size())
+                    .mapToInt(section -> section.messages().size())
                     .sum();
         }
     }
 
     /** The messages that one partition contributes to the batch being packed. */
-    private static final class Share {
-        final StreamCursor cursor;
-        final Iterator<StoredMessage> candidates;
-        final List<StoredMessage> stored = new ArrayList<>();
-        final List<OutboundPublish> mapped = new ArrayList<>();
-
+    private record Share(
+            StreamCursor cursor,
+            Iterator<StoredMessage> candidates,
+            List<StoredMessage> stored,
+            List<OutboundPublish> mapped) {
         Share(StreamCursor cursor) {
-            this.cursor = cursor;
-            candidates = cursor.candidates();
+            this(cursor, cursor.candidates(), new ArrayList<>(), new ArrayList<>());
         }
     }
 
@@ -76,7 +76,6 @@ final class BatchPacker {
     private final PartitionFeeds feeds;
     private final DeliveryOutcomes outcomes;
     private final Supplier<BridgeSettings> settings;
-    private final LongSupplier nanoTime;
     private final ReceiverConflicts conflicts;
 
     private List<StreamCursor> cursors = List.of();
@@ -98,14 +97,12 @@ final class BatchPacker {
             PartitionFeeds feeds,
             DeliveryOutcomes outcomes,
             Supplier<BridgeSettings> settings,
-            LongSupplier nanoTime,
             ReceiverConflicts conflicts) {
         this.conflicts = conflicts;
         this.context = context;
         this.feeds = feeds;
         this.outcomes = outcomes;
         this.settings = settings;
-        this.nanoTime = nanoTime;
     }
 
     List<StreamCursor> cursors() {
@@ -128,7 +125,7 @@ final class BatchPacker {
 
     /** Reads until each partition alone could fill a batch. */
     void collect(Predicate<StreamCursor> parked) {
-        long now = nanoTime.getAsLong();
+        long now = context.runtime().loop().nanoTime();
         if (waitingMessages() == 0) {
             waitingSince = now;
         }
@@ -204,7 +201,7 @@ final class BatchPacker {
         if (weight >= weightOf(batch.maxBytes()) || feeds.any(feed -> feed.isOutOfMemory() || feed.blocksOthers())) {
             return 0;
         }
-        long now = nanoTime.getAsLong();
+        long now = context.runtime().loop().nanoTime();
         long age = TimeUnit.MILLISECONDS.toNanos(
                 Math.max(0, context.runtime().wallClock().millis() - oldest));
         long maxDelay = batch.maxDelay().toNanos();
@@ -246,7 +243,7 @@ final class BatchPacker {
                 maxMessages = (int) Math.max(
                         1, Math.min(packed.messages() - 1L, (long) (FILL * packed.messages() * maxBytes / size)));
             } else if (size > maxPayload) {
-                StreamCursor cursor = shares.get(0).cursor;
+                StreamCursor cursor = shares.get(0).cursor();
                 outcomes.drop(
                         cursor.feed,
                         cursor.removeFirst(),
@@ -255,7 +252,7 @@ final class BatchPacker {
                         "its batch has " + size + " bytes and the remote allows " + maxPayload);
                 return null;
             } else {
-                packed.sections.forEach(section -> section.cursor.sent(section));
+                packed.sections.forEach(section -> section.cursor().sent(section));
                 turn++;
                 return packed;
             }
@@ -349,8 +346,8 @@ final class BatchPacker {
                 BatchHeader.VERSION,
                 number,
                 settings.get().batch().receipts(),
-                conflicts.isRecent(nanoTime.getAsLong()),
-                sections.stream().map(section -> section.header).toList());
+                conflicts.isRecent(context.runtime().loop().nanoTime()),
+                sections.stream().map(section -> section.header()).toList());
         return new Packed(number, sections, BatchCodec.encode(new BatchCodec.Batch(header, messages)), bytesBefore);
     }
 }

@@ -98,8 +98,8 @@ final class BatchRefusals {
 
     private boolean isSuspect(BatchPacker.Packed batch) {
         return batch.messages() == 1
-                && batch.sections().get(0).cursor.equals(suspect)
-                && batch.sections().get(0).messages.get(0).offset() == suspectOffset;
+                && batch.first().cursor().equals(suspect)
+                && batch.first().firstOffset() == suspectOffset;
     }
 
     void delivered(BatchPacker.Packed batch) {
@@ -115,10 +115,10 @@ final class BatchRefusals {
 
     /** The broker has acknowledged a batch. */
     void accepted(BatchPacker.Packed batch, long now) {
-        StreamCursor.Section first = batch.sections().get(0);
-        HangUp ended = parked.remove(first.cursor);
+        StreamCursor.Section first = batch.first();
+        HangUp ended = parked.remove(first.cursor());
         if (ended != null) {
-            long offset = first.messages.get(0).offset();
+            long offset = first.firstOffset();
             policy.retryAccepted(ended, offset, now);
             if (ended.byRemote() && ended.offset() == offset) {
                 restoreSize();
@@ -137,7 +137,7 @@ final class BatchRefusals {
     }
 
     void rejected(BatchPacker.Packed batch) {
-        parked.remove(batch.sections().get(0).cursor);
+        parked.remove(batch.first().cursor());
         failuresInARow++;
         narrow(batch);
         rejections++;
@@ -166,8 +166,8 @@ final class BatchRefusals {
             deliveredAtSize = 0;
             increased = false;
         } else if (!isSuspect(batch)) {
-            suspect = batch.sections().get(0).cursor;
-            suspectOffset = batch.sections().get(0).messages.get(0).offset();
+            suspect = batch.first().cursor();
+            suspectOffset = batch.first().firstOffset();
             rejections = 0;
         }
     }

@@ -11,12 +11,10 @@ import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.send.ConnectorState;
 import dev.mqttdq.egress.send.Sender;
-import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
-import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -26,10 +24,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * batch.receipts}, when the receiver has confirmed it, and never before an earlier batch. After any failure, all unsettled messages are
  * read and packed again; the receiver discards those that it already has.
  */
-public final class BatchSender extends Sender {
+public final class BatchSender extends Sender<BatchDelivery> {
 
     /** Bounds what a missing receiver costs on the link. */
     private static final int MAX_UNSETTLED = 128;
@@ -57,10 +53,9 @@ public final class BatchSender extends Sender {
     private final BatchSizeSearch sizes;
     private final @Nullable ReceiptWatch receipts;
 
-    /** Those without the broker's response. Some may have been requeued already. */
-    private final Set<BatchDelivery> inflight = new LinkedHashSet<>();
-
+    /** A batch in flight is missing here if it has been requeued already. */
     private final Deque<BatchDelivery> unsettled = new ArrayDeque<>();
+
     private long resumeAt;
 
     /** The batches up to this number were settled or requeued by the last rewind. */
@@ -72,10 +67,10 @@ public final class BatchSender extends Sender {
     /** The same for the size of a batch, after the receiver was full. It doubles with each settled batch, before their number grows. */
     private long maxBytesAfterFull = Long.MAX_VALUE;
 
-    public BatchSender(Parts parts, BridgeSettings settings, RateLimit bridgeRate) {
-        super(parts, settings, bridgeRate);
+    public BatchSender(Parts parts, BridgeSettings settings) {
+        super(parts, settings);
         topic = Objects.requireNonNull(settings.batch().topic());
-        packer = new BatchPacker(context, feeds, outcomes(), () -> this.settings, this::now, conflicts);
+        packer = new BatchPacker(context, feeds, outcomes(), () -> this.settings, conflicts);
         sizes = new BatchSizeSearch(settings.ackTimeout());
         receipts = settings.batch().receipts()
                 ? new ReceiptWatch(
@@ -138,7 +133,7 @@ public final class BatchSender extends Sender {
                     Qos.AT_LEAST_ONCE.atMost(limits.maximumQos()),
                     false,
                     MessageProperties.NONE);
-            BatchDelivery delivery = new BatchDelivery(this, batch, publish, reserve(publish), refusals.attempt(batch));
+            BatchDelivery delivery = new BatchDelivery(this, batch, publish, refusals.attempt(batch));
             inflight.add(delivery);
             unsettled.add(delivery);
             context.sending()
@@ -157,12 +152,12 @@ public final class BatchSender extends Sender {
 
     private boolean mayAddBatch() {
         BatchDelivery oldest = unsettled.peek();
-        if (oldest != null && oldest.batch().sections().get(0).cursor.unconfirmed() != null) {
+        if (oldest != null && oldest.batch().first().cursor().unconfirmed() != null) {
             // The response to one more batch shows that the receiver has skipped this one. A full receiver gets the
             // time to say so first, because a receipt reports only the last gap.
             return unsettled.size() == 1
                     && oldest.isAccepted()
-                    && now() - oldest.sent().atNanos() >= settings.ackTimeout().toNanos() / 4;
+                    && now() - oldest.sentAtNanos() >= settings.ackTimeout().toNanos() / 4;
         }
         return isRestricted() || (receipts != null && receipts.isProbing())
                 ? isIdle()
@@ -186,18 +181,7 @@ public final class BatchSender extends Sender {
         return provider == null ? packet : Math.min(packet, provider.payload());
     }
 
-    /** The broker has responded, or the connection has closed. The retry advice decides on the batch next. */
-    void completed(BatchDelivery delivery, @Nullable PublishFailure failure) {
-        inflight.remove(delivery);
-        window.remove(delivery.publish(), false);
-        leftLink(delivery.sent(), isResponse(failure));
-        if (isResponse(failure)) {
-            responded(delivery.publish(), delivery.sent().atNanos());
-        }
-    }
-
     void accepted(BatchDelivery delivery) {
-        hangUps.accepted(delivery.sent().atNanos());
         refusals.accepted(delivery.batch(), now());
         settleInOrder();
     }
@@ -206,10 +190,10 @@ public final class BatchSender extends Sender {
         while (!unsettled.isEmpty() && isDelivered(unsettled.element())) {
             BatchDelivery delivery = unsettled.remove();
             for (StreamCursor.Section section : delivery.batch().sections()) {
-                section.cursor.settled(section);
-                section.messages.forEach(message -> outcomes()
-                        .published(
-                                section.cursor.feed, message, 1, delivery.sent().atNanos()));
+                section.cursor().settled(section);
+                section.messages()
+                        .forEach(message ->
+                                outcomes().published(section.cursor().feed, message, 1, delivery.sentAtNanos()));
             }
             refusals.delivered(delivery.batch());
             sizes.confirmed(delivery.batch().payload().length, now());
@@ -256,8 +240,8 @@ public final class BatchSender extends Sender {
     }
 
     private void drop(BatchDelivery single, DropReason reason, String cause) {
-        StreamCursor.Section section = single.batch().sections().get(0);
-        outcomes().drop(section.cursor.feed, section.messages.get(0), reason, single.number(), cause);
+        StreamCursor.Section section = single.batch().first();
+        outcomes().drop(section.cursor().feed, section.messages().get(0), reason, single.number(), cause);
         refusals.clear();
     }
 
@@ -270,13 +254,8 @@ public final class BatchSender extends Sender {
     @Override
     public boolean interrupt(RemoteException reason, boolean proven) {
         BatchDelivery oldest = oldestInflight();
-        Disconnect facts = reason.disconnect();
         boolean parked = false;
-        if (oldest != null
-                && unsettled.contains(oldest)
-                && !reason.isOwnReconnect()
-                && !reason.isBrokerFault()
-                && (facts == null || facts.ownPublishes() > 0)) {
+        if (oldest != null && unsettled.contains(oldest) && mayBeOwnFault(reason)) {
             parked = unsettled.size() == 1 && oldest.batch().messages() == 1 && wasAlone(reason);
             if (parked) {
                 park(oldest, reason);
@@ -284,21 +263,17 @@ public final class BatchSender extends Sender {
                 refusals.interrupted(oldest.batch(), reason.isHangUp(), now());
             }
         }
-        requeue(new PublishFailure(PublishFailure.Kind.INTERRUPTED, reason));
+        requeue(reason);
         return parked;
     }
 
     private void park(BatchDelivery single, RemoteException reason) {
-        StreamCursor.Section section = single.batch().sections().get(0);
+        StreamCursor.Section section = single.batch().first();
         // Any other defect is that of all batches.
         boolean proven = reason.code() == ReasonCodes.PACKET_TOO_LARGE;
         HangUpPolicy.Decision decision = hungUp(new HangUpPolicy.Attempt(
-                section.messages.get(0).offset(),
-                single.publish(),
-                refusals.parked().get(section.cursor),
-                reason,
-                proven));
-        refusals.park(section.cursor, decision.hangUp(), single.batch().payload().length);
+                section.firstOffset(), single.publish(), refusals.parked().get(section.cursor()), reason, proven));
+        refusals.park(section.cursor(), decision.hangUp(), single.batch().payload().length);
         if (decision.kind() == PublishFailure.Kind.POISON) {
             drop(single, DropReason.HUNG_UP, String.valueOf(reason.getMessage()));
         }
@@ -363,20 +338,21 @@ public final class BatchSender extends Sender {
         if (oldest == null || oldest.batch().messages() > 1) {
             return false;
         }
-        StreamCursor.Section single = oldest.batch().sections().get(0);
-        return !unstored.contains(single.header)
-                && (unstored.stream().anyMatch(section -> single.cursor.isAt(section.id()))
-                        || (single.cursor.unconfirmed() != null && isDelivered(unsettled.getLast())));
+        StreamCursor.Section single = oldest.batch().first();
+        return !unstored.contains(single.header())
+                && (unstored.stream().anyMatch(section -> single.cursor().isAt(section.id()))
+                        || (single.cursor().unconfirmed() != null && isDelivered(unsettled.getLast())));
     }
 
     private void oldestSkipped(ReceiptWatch watch) {
         BatchDelivery oldest = unsettled.element();
-        StreamCursor.Section single = oldest.batch().sections().get(0);
-        UnconfirmedMessage message = single.cursor.missed(single, oldest.batch().payload().length);
+        StreamCursor.Section single = oldest.batch().first();
+        UnconfirmedMessage message =
+                single.cursor().missed(single, oldest.batch().payload().length);
         outcomes().countRetries(Reason.OTHER, inflightMessages());
         if (message.skipped(settings.hangUpTimeout(), watch.resends(), now())) {
             drop(oldest, DropReason.HUNG_UP, watch.singledOut(message).text());
-            single.cursor.clearUnconfirmed();
+            single.cursor().clearUnconfirmed();
         }
         maxUnsettled = 1;
         watch.reset();
@@ -434,8 +410,8 @@ public final class BatchSender extends Sender {
                 .map(BatchDelivery::batch)
                 .filter(batch -> Objects.equals(entry.gap(), batch.number()))
                 .flatMap(batch -> batch.sections().stream())
-                .filter(section -> section.header.id().equals(entry.id()) && !section.isConfirmed())
-                .map(section -> section.header);
+                .filter(section -> section.header().id().equals(entry.id()) && !section.isConfirmed())
+                .map(section -> section.header());
     }
 
     @Override
@@ -462,8 +438,8 @@ public final class BatchSender extends Sender {
         resendAfter(watch.timedOut());
         maxUnsettled = 1;
         if (batch.messages() == 1) {
-            StreamCursor.Section single = batch.sections().get(0);
-            single.cursor.missed(single, batch.payload().length).timedOut(resumeAt, watch.resends());
+            StreamCursor.Section single = batch.first();
+            single.cursor().missed(single, batch.payload().length).timedOut(resumeAt, watch.resends());
         }
         sizes.timedOut(batch.payload().length, batch.messages(), now());
     }
@@ -490,16 +466,6 @@ public final class BatchSender extends Sender {
     }
 
     @Override
-    protected List<BatchDelivery> inflight() {
-        return List.copyOf(inflight);
-    }
-
-    @Override
-    protected @Nullable BatchDelivery oldestInflight() {
-        return inflight.isEmpty() ? null : inflight.iterator().next();
-    }
-
-    @Override
     public long inflightMessages() {
         return unsettled.stream()
                 .mapToLong(delivery -> delivery.batch().messages())
@@ -519,10 +485,5 @@ public final class BatchSender extends Sender {
     @Override
     public boolean isRestricted() {
         return refusals.isActive();
-    }
-
-    @Override
-    public boolean isIdle() {
-        return inflight.isEmpty() && unsettled.isEmpty();
     }
 }

@@ -23,16 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class StreamCursor {
 
     /** The messages of one stream in one batch. */
-    static final class Section {
-
-        final StreamCursor cursor;
-        final BatchHeader.Section header;
-        final List<StoredMessage> messages;
-
-        private Section(StreamCursor cursor, BatchHeader.Section header, List<StoredMessage> messages) {
-            this.cursor = cursor;
-            this.header = header;
-            this.messages = messages;
+    record Section(StreamCursor cursor, BatchHeader.Section header, List<StoredMessage> messages) {
+        long firstOffset() {
+            return messages.get(0).offset();
         }
 
         private long weight() {
@@ -42,17 +35,14 @@ final class StreamCursor {
         }
 
         boolean isConfirmedInPart() {
-            return cursor.confirmed != null
-                    && cursor.confirmed.contains(messages.get(0).offset())
-                    && !isConfirmed();
+            return cursor.confirmed != null && cursor.confirmed.contains(firstOffset()) && !isConfirmed();
         }
 
         boolean isConfirmed() {
             PositionRange confirmed = cursor.confirmed;
             return confirmed != null
                     && confirmed.contains(new PositionRange(
-                            messages.get(0).offset(),
-                            messages.get(messages.size() - 1).offset()));
+                            firstOffset(), messages.get(messages.size() - 1).offset()));
         }
     }
 
@@ -145,7 +135,7 @@ final class StreamCursor {
 
     /** A batch with only this section's one message got no receipt. */
     UnconfirmedMessage missed(Section single, int batchBytes) {
-        long offset = single.messages.get(0).offset();
+        long offset = single.firstOffset();
         if (unconfirmed == null || unconfirmed.offset() != offset) {
             unconfirmed = new UnconfirmedMessage(offset, batchBytes);
         }

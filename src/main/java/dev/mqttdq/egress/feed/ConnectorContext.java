@@ -3,6 +3,7 @@ package dev.mqttdq.egress.feed;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.loop.Lease;
+import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Hops;
@@ -12,6 +13,7 @@ import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Instant;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.MessageChannel;
 
@@ -23,7 +25,8 @@ public record ConnectorContext(
         ConnectionLog connections,
         RepeatedWarning drops,
         RepeatedWarning refusals,
-        HangUpPolicy hangUps) {
+        HangUpPolicy hangUps,
+        AtomicReference<RateLimit> rate) {
 
     /** When a message first reached the bridge, by the system clock. */
     public long arrivalMillis(StoredMessage stored) {

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -48,7 +48,9 @@ public final class PartitionFeed {
     private final ParkedTopics parked;
     private final AttemptHistory attempts = new AttemptHistory();
     private final Deque<StoredMessage> readAhead = new ArrayDeque<>();
-    private final Map<Long, Delivery> inflight = new LinkedHashMap<>();
+
+    /** The offsets, in the order of sending. */
+    final Set<Long> inflight = new LinkedHashSet<>();
 
     /** Acknowledged offsets that have not been reported to the store yet. */
     private final List<Long> published = new ArrayList<>();
@@ -70,7 +72,7 @@ public final class PartitionFeed {
         this.loop = loop;
         this.wakeUp = wakeUp;
         memory = new ReadAheadMemory(share, () -> settings.get().bufferPoolSize(), loop, wakeUp);
-        parked = new ParkedTopics(queue, loop, wakeUp, settings, memory, attempts, inflight.keySet());
+        parked = new ParkedTopics(queue, loop, wakeUp, settings, memory, attempts, inflight);
     }
 
     /** Messages read but not sent. */
@@ -102,11 +104,6 @@ public final class PartitionFeed {
 
     public boolean hasNext() {
         return parked.hasReady() || !readAhead.isEmpty();
-    }
-
-    /** By offset, in the order of sending. */
-    Map<Long, Delivery> inflight() {
-        return inflight;
     }
 
     /** Reads ahead if less than a batch is ready and memory allows. */
@@ -197,13 +194,13 @@ public final class PartitionFeed {
         return parked.awaitingTurn();
     }
 
-    AttemptHistory.Failures failures(StoredMessage message) {
+    public AttemptHistory.Failures failures(StoredMessage message) {
         return attempts.of(message.offset());
     }
 
     /** Has the messages now in flight sent one at a time on the next connection. */
     public void suspectInflight() {
-        inflight.keySet().forEach(attempts::suspect);
+        inflight.forEach(attempts::suspect);
     }
 
     public boolean hasSuspects() {
@@ -222,10 +219,8 @@ public final class PartitionFeed {
                         && (exhausted || lastOffset > entry.getValue().offset()));
     }
 
-    public void sent(Delivery delivery) {
-        StoredMessage message = delivery.message();
-        Delivery earlier = inflight.put(message.offset(), delivery);
-        Assert.state(earlier == null, "a message is in flight twice");
+    public void sent(StoredMessage message) {
+        Assert.state(inflight.add(message.offset()), "a message is in flight twice");
         parked.startInterval(message, loop.nanoTime());
     }
 
@@ -274,8 +269,9 @@ public final class PartitionFeed {
     }
 
     /** Retries a rejected message after a delay, ahead of the later messages of its topic. */
-    void retryLater(StoredMessage message, Duration delay) {
-        recordFailure(message, failures(message).afterRejection(loop.nanoTime() + delay.toNanos()));
+    public void retryLater(StoredMessage message, Duration delay) {
+        attempts.rejected(message.offset(), loop.nanoTime() + delay.toNanos());
+        parked.cancelInterval(message.message().topic());
         park(message, delay);
     }
 
@@ -286,16 +282,12 @@ public final class PartitionFeed {
     }
 
     /** The connection closed while the message was in flight. Unless it has hung up, a {@link #rewind} must follow. */
-    void interrupted(StoredMessage message, boolean countsAsAttempt) {
-        recordFailure(message, failures(message).afterInterruption(countsAsAttempt));
+    public void interrupted(StoredMessage message, boolean countsAsAttempt) {
+        attempts.interrupted(message.offset(), countsAsAttempt);
+        parked.cancelInterval(message.message().topic());
         if (hangUp(message) != null) {
             park(message, Duration.ZERO);
         }
-    }
-
-    private void recordFailure(StoredMessage message, AttemptHistory.Failures failures) {
-        attempts.put(message.offset(), failures);
-        parked.cancelInterval(message.message().topic());
     }
 
     /** Starts again from the first unsettled message. */

@@ -1,18 +1,13 @@
 package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.store.PartitionQueue;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /** The partitions of one connector, served round-robin. Belongs to the connector's loop. */
 public final class PartitionFeeds {
-
-    private static final Comparator<Delivery> SEND_ORDER =
-            (one, other) -> Long.signum(one.sentAtNanos() - other.sentAtNanos());
 
     private final Function<PartitionQueue, PartitionFeed> factory;
     private List<PartitionFeed> feeds = List.of();
@@ -32,10 +27,6 @@ public final class PartitionFeeds {
     /** A new list after each {@link #replace}. */
     public List<PartitionFeed> all() {
         return feeds;
-    }
-
-    public int size() {
-        return feeds.size();
     }
 
     public PartitionFeed nextInTurn() {
@@ -68,28 +59,5 @@ public final class PartitionFeeds {
             backlog += feed.backlog();
         }
         return backlog;
-    }
-
-    public long inflightMessages() {
-        long messages = 0;
-        for (PartitionFeed feed : feeds) {
-            messages += feed.inflight().size();
-        }
-        return messages;
-    }
-
-    /** In the order of sending. */
-    public List<Delivery> inflight() {
-        return feeds.stream()
-                .flatMap(feed -> feed.inflight().values().stream())
-                .sorted(SEND_ORDER)
-                .toList();
-    }
-
-    public @Nullable Delivery oldestInflight() {
-        return feeds.stream()
-                .flatMap(feed -> feed.inflight().values().stream().limit(1))
-                .min(SEND_ORDER)
-                .orElse(null);
     }
 }

@@ -3,6 +3,7 @@ package dev.mqttdq.egress.flow;
 import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.loop.RateLimit;
 import java.time.Duration;
+import java.util.function.Supplier;
 
 /** Applies all limits on one connection's sending, and names the one that is reached. Belongs to the connector's loop. */
 public final class FlowControl {
@@ -15,22 +16,19 @@ public final class FlowControl {
     private final InflightWindow window;
     private final LinkShare link;
     private final HangUpPolicy hangUps;
+    private final Supplier<RateLimit> bridgeRate;
 
-    private RateLimit bridgeRate;
     private long throttledUntil;
     private Bottleneck bottleneck = Bottleneck.NONE;
     private long bottleneckAt;
 
-    public FlowControl(InflightWindow window, LinkShare link, HangUpPolicy hangUps, RateLimit bridgeRate, long now) {
+    public FlowControl(
+            InflightWindow window, LinkShare link, HangUpPolicy hangUps, Supplier<RateLimit> bridgeRate, long now) {
         this.window = window;
         this.link = link;
         this.hangUps = hangUps;
         this.bridgeRate = bridgeRate;
         throttledUntil = now;
-    }
-
-    public void setBridgeRate(RateLimit rate) {
-        bridgeRate = rate;
     }
 
     public boolean hasRoom(long now) {
@@ -40,7 +38,7 @@ public final class FlowControl {
     /** Takes the rate permit for a message that is ready, or else sets {@link #throttledFor}. */
     public boolean acquire(long now) {
         long wait = link.hasCredit() ? Math.max(0, hangUps.pauseNanos(now)) : CREDIT_CHECK;
-        wait = wait == 0 ? bridgeRate.acquire(now).toNanos() : wait;
+        wait = wait == 0 ? bridgeRate.get().acquire(now).toNanos() : wait;
         throttledUntil = now + wait;
         return wait == 0;
     }

@@ -67,10 +67,6 @@ public final class InflightWindow {
         qos2 -= publish.qos() == Qos.EXACTLY_ONCE ? 1 : 0;
     }
 
-    public int size() {
-        return messages;
-    }
-
     public int capacity() {
         return Math.min(maxInflight, receiveMaximum);
     }

@@ -133,6 +133,6 @@ public final class LinkShare implements AutoCloseable {
 
     /** Counts a retained message, and returns the nanoseconds until the remote can retain another. */
     long chargeRetained(long now) {
-        return link.retainedRate().charge(now).toNanos();
+        return link.retainedRate.charge(now).toNanos();
     }
 }

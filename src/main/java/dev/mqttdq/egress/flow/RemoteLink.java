@@ -60,7 +60,7 @@ final class RemoteLink {
     }
 
     private final long maxBytesPerSecond;
-    private final RateLimit retainedRate;
+    final RateLimit retainedRate;
     private final List<Member> members = new ArrayList<>();
     private final WindowController controller = new WindowController();
     private long delivered;
@@ -81,10 +81,6 @@ final class RemoteLink {
     synchronized void remove(Member member) {
         members.remove(member);
         rank();
-    }
-
-    RateLimit retainedRate() {
-        return retainedRate;
     }
 
     synchronized boolean isUnused() {

@@ -33,16 +33,7 @@ public final class AttemptHistory {
      * @param interrupted whether it was in flight when a connection closed
      * @param notBefore the earliest retry, on the loop's clock
      */
-    public record Failures(int attempts, boolean interrupted, long notBefore) {
-
-        public Failures afterRejection(long notBefore) {
-            return new Failures(attempts + 1, false, notBefore);
-        }
-
-        public Failures afterInterruption(boolean attributable) {
-            return new Failures(attempts + (attributable ? 1 : 0), true, notBefore);
-        }
-    }
+    public record Failures(int attempts, boolean interrupted, long notBefore) {}
 
     public Failures of(long offset) {
         return byOffset.getOrDefault(offset, NONE);
@@ -54,8 +45,13 @@ public final class AttemptHistory {
         return failures == null ? 0 : failures.notBefore - now;
     }
 
-    public void put(long offset, Failures failures) {
-        byOffset.put(offset, failures);
+    public void rejected(long offset, long notBefore) {
+        byOffset.put(offset, new Failures(of(offset).attempts + 1, false, notBefore));
+    }
+
+    public void interrupted(long offset, boolean attributable) {
+        Failures earlier = of(offset);
+        byOffset.put(offset, new Failures(earlier.attempts + (attributable ? 1 : 0), true, earlier.notBefore));
     }
 
     /** A live view. A topic stays in it until the remote responds to one of its messages, or it has none left. */

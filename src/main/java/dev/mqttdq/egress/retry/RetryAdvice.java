@@ -42,7 +42,7 @@ public final class RetryAdvice extends AbstractRequestHandlerAdvice {
         if (reason != null) {
             attempt.deadLetter(reason, failure.cause());
         } else if (failure.kind() == PublishFailure.Kind.REJECTED) {
-            attempt.retryAfter(policy.backOff(attempt.number()), failure.cause());
+            attempt.retryAfter(policy.delays().after(attempt.number()), failure.cause());
         } else {
             attempt.requeue(failure.kind() == PublishFailure.Kind.INTERRUPTED_ALONE);
         }

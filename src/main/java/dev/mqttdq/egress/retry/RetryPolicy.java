@@ -3,7 +3,6 @@ package dev.mqttdq.egress.retry;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.store.DropReason;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +24,5 @@ public record RetryPolicy(int maxAttempts, BackOff delays) {
             case INTERRUPTED_ALONE -> exhausted;
             case POISON -> DropReason.HUNG_UP;
         };
-    }
-
-    Duration backOff(int attempt) {
-        return delays.after(attempt);
     }
 }

@@ -1,17 +1,14 @@
 package dev.mqttdq.egress.send;
 
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.egress.feed.Delivery;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.egress.retry.PublishFailure;
-import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.packet.Connack;
-import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -30,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Sends each message as a packet of its own. Messages that were in flight together at a close are sent one at a time.
  * One that was alone parks its topic, and is retried alone when the {@link HangUpPolicy} allows it.
  */
-public final class MessageSender extends Sender implements Delivery.Owner {
+public final class MessageSender extends Sender<Delivery> {
 
     private static final Logger log = LoggerFactory.getLogger(MessageSender.class);
 
@@ -54,8 +51,8 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     private boolean connected;
     private long nextTurnCheckNanos;
 
-    public MessageSender(Parts parts, BridgeSettings settings, RateLimit bridgeRate) {
-        super(parts, settings, bridgeRate);
+    public MessageSender(Parts parts, BridgeSettings settings) {
+        super(parts, settings);
         nextTurnCheckNanos = now();
     }
 
@@ -64,26 +61,6 @@ public final class MessageSender extends Sender implements Delivery.Owner {
         super.connected(limits, moved);
         downgradeLogged &= moved;
         connected = true;
-    }
-
-    @Override
-    protected List<Delivery> inflight() {
-        return feeds.inflight();
-    }
-
-    @Override
-    protected @Nullable Delivery oldestInflight() {
-        return feeds.oldestInflight();
-    }
-
-    @Override
-    public long inflightMessages() {
-        return feeds.inflightMessages();
-    }
-
-    @Override
-    public long backlog() {
-        return feeds.backlog();
     }
 
     @Override
@@ -97,11 +74,6 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     }
 
     @Override
-    public boolean isIdle() {
-        return window.size() == 0;
-    }
-
-    @Override
     public void rewind() {
         feeds.forEach(PartitionFeed::rewind);
     }
@@ -109,8 +81,8 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     @Override
     public boolean hasExpiredInflight() {
         long nowMillis = context.runtime().wallClock().millis();
-        return feeds.inflight().stream()
-                .anyMatch(delivery -> Outgoing.expiry(delivery.message().message(), settings, nowMillis) != null);
+        return inflight.stream()
+                .anyMatch(delivery -> Outgoing.expiry(delivery.message.message(), settings, nowMillis) != null);
     }
 
     @Override
@@ -160,32 +132,30 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     @Override
     public boolean interrupt(RemoteException reason, boolean proven) {
         connected = false;
-        List<Delivery> inflight = inflight();
         if (wasAlone(reason)) {
-            park(inflight.get(0), reason);
+            park(inflight.iterator().next(), reason);
             return true;
         }
-        Disconnect facts = reason.disconnect();
-        if (!reason.isOwnReconnect() && !reason.isBrokerFault() && (facts == null || facts.ownPublishes() > 0)) {
+        if (mayBeOwnFault(reason)) {
             interruptedAmongOthers |= inflight.size() == 1;
             if (!proven || inflight.stream().anyMatch(Delivery::wasInterruptedBefore)) {
                 feeds.forEach(PartitionFeed::suspectInflight);
             }
         }
-        requeue(new PublishFailure(PublishFailure.Kind.INTERRUPTED, reason));
+        requeue(reason);
         return false;
     }
 
     /** As after a rejection, the partitions are not rewound: each retry would read the parked backlog again. */
     private void park(Delivery alone, RemoteException reason) {
-        StoredMessage message = alone.message();
+        StoredMessage message = alone.message;
         HangUpPolicy.Decision decision = hungUp(new HangUpPolicy.Attempt(
                 message.offset(),
                 alone.publish(),
-                alone.feed().hangUp(message),
+                alone.feed.hangUp(message),
                 reason,
                 ReasonCodes.namesDefect(reason.code())));
-        alone.feed().hungUp(message, decision.hangUp());
+        alone.feed.hungUp(message, decision.hangUp());
         alone.complete(new PublishFailure(decision.kind(), reason));
     }
 
@@ -200,7 +170,10 @@ public final class MessageSender extends Sender implements Delivery.Owner {
         int limit = onlySuspects ? 1 : Integer.MAX_VALUE;
         List<Delivery> deliveries = new ArrayList<>();
         int emptyFeeds = 0;
-        while (retry == null && window.size() < limit && flow.hasRoom(now) && emptyFeeds < feeds.size()) {
+        while (retry == null
+                && inflight.size() < limit
+                && flow.hasRoom(now)
+                && emptyFeeds < feeds.all().size()) {
             PartitionFeed feed = feeds.nextInTurn();
             boolean eligible = !onlySuspects || feed.hasSuspects();
             emptyFeeds = eligible && takeNext(feed, connection, deliveries, now) ? 0 : emptyFeeds + 1;
@@ -243,9 +216,10 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     }
 
     /** Puts a message of a feed in flight. The window must have room for it. */
-    public Delivery begin(PartitionFeed feed, StoredMessage message, OutboundPublish publish) {
-        Delivery delivery = new Delivery(this, feed, message, publish, reserve(publish));
-        feed.sent(delivery);
+    Delivery begin(PartitionFeed feed, StoredMessage message, OutboundPublish publish) {
+        Delivery delivery = new Delivery(this, feed, message, publish);
+        inflight.add(delivery);
+        feed.sent(message);
         if (feed.hangUp(message) != null) {
             retry = delivery;
         }
@@ -275,35 +249,19 @@ public final class MessageSender extends Sender implements Delivery.Owner {
     }
 
     @Override
-    public void qos0Written() {
-        window.qos0Written();
-    }
-
-    @Override
-    public void completed(Delivery delivery, @Nullable PublishFailure failure) {
-        window.remove(delivery.publish(), delivery.isWrittenQos0());
-        if (delivery.equals(retry)) {
+    void completed(Transmission packet, @Nullable PublishFailure failure) {
+        super.completed(packet, failure);
+        if (failure == null) {
+            progressed();
+        }
+        interruptedAmongOthers &= !isResponse(failure);
+        if (retry != null && retry.equals(packet)) {
+            HangUp ended = isResponse(failure) ? retry.feed.responded(retry.message) : null;
+            if (ended != null && failure == null) {
+                hangUps.retryAccepted(ended, retry.message.offset(), now());
+            }
             retry = null;
             nextTurnCheckNanos = now();
         }
-        if (failure == null) {
-            progressed();
-            hangUps.accepted(delivery.sentAtNanos());
-        }
-        delivery.leaveLink(isResponse(failure));
-        if (isResponse(failure)) {
-            responded(delivery.publish(), delivery.sentAtNanos());
-            interruptedAmongOthers = false;
-            HangUp ended = delivery.feed().responded(delivery.message());
-            if (ended != null && failure == null) {
-                hangUps.retryAccepted(ended, delivery.message().offset(), now());
-            }
-        }
-        pump.runSoon();
-    }
-
-    @Override
-    public void runWithLogContext(Runnable task) {
-        loop.runNow(task);
     }
 }

@@ -1,6 +1,5 @@
 package dev.mqttdq.egress.send;
 
-import dev.mqttdq.egress.feed.Transmission;
 import dev.mqttdq.egress.retry.PublishAttempt;
 import dev.mqttdq.mqtt.PublishingConnection;
 import java.util.List;

@@ -6,7 +6,6 @@ import dev.mqttdq.egress.feed.DeliveryOutcomes;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.feed.PartitionFeeds;
-import dev.mqttdq.egress.feed.Transmission;
 import dev.mqttdq.egress.flow.AckTimeout;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.FlowControl;
@@ -20,18 +19,18 @@ import dev.mqttdq.egress.retry.RetryPolicy;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
-import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.support.GenericMessage;
@@ -42,7 +41,7 @@ import org.springframework.messaging.support.GenericMessage;
  *
  * <p>Belongs to the connector's loop. Any thread may call {@link #flowStats} and {@link #lastProgressNanos}.
  */
-public abstract class Sender {
+public abstract class Sender<T extends Transmission> {
 
     /**
      * The parts of a connector that its sender works with.
@@ -66,6 +65,9 @@ public abstract class Sender {
     private final BackOff retryDelays;
     private final DeliveryOutcomes outcomes;
 
+    /** The packets that await the remote's response, in the order of sending. */
+    protected final Set<T> inflight = new LinkedHashSet<>();
+
     protected BridgeSettings settings;
     protected Connack limits = Connack.UNLIMITED;
     private int parkedTopics;
@@ -76,7 +78,7 @@ public abstract class Sender {
     private volatile long lastProgress;
     private volatile FlowStats flowStats = FlowStats.NONE;
 
-    protected Sender(Parts parts, BridgeSettings settings, RateLimit bridgeRate) {
+    protected Sender(Parts parts, BridgeSettings settings) {
         context = parts.context();
         loop = parts.loop();
         hangUps = context.hangUps();
@@ -86,7 +88,7 @@ public abstract class Sender {
         this.settings = settings;
         window = new InflightWindow(settings.maxInflight());
         link = context.sending().links().join(settings);
-        flow = new FlowControl(window, link, hangUps, bridgeRate, now());
+        flow = new FlowControl(window, link, hangUps, context.rate()::get, now());
         ackTimeout = new AckTimeout(settings.ackTimeout());
         retryDelays = new BackOff(context.runtime().network().random());
         outcomes = new DeliveryOutcomes(settings.name(), context);
@@ -96,16 +98,19 @@ public abstract class Sender {
     /** Sends as much as the limits allow. */
     protected abstract void fill(PublishingConnection connection, ConnectorState state, boolean publishing);
 
-    /** The packets that await the remote's response, in the order of sending. */
-    protected abstract List<? extends Transmission> inflight();
-
-    protected abstract @Nullable Transmission oldestInflight();
+    protected final @Nullable T oldestInflight() {
+        return inflight.isEmpty() ? null : inflight.iterator().next();
+    }
 
     /** Messages sent but not settled. */
-    public abstract long inflightMessages();
+    public long inflightMessages() {
+        return inflight.size();
+    }
 
     /** Messages read but not sent. */
-    public abstract long backlog();
+    public long backlog() {
+        return feeds.backlog();
+    }
 
     /** Whether only the flow control keeps a packet from being sent. */
     protected abstract boolean isBacklogged();
@@ -114,7 +119,13 @@ public abstract class Sender {
     public abstract boolean isRestricted();
 
     /** Whether nothing is in flight. */
-    public abstract boolean isIdle();
+    public final boolean isIdle() {
+        return inflight.isEmpty() && inflightMessages() == 0;
+    }
+
+    public final boolean hasQos2Inflight() {
+        return inflight.stream().anyMatch(packet -> packet.publish().qos() == Qos.EXACTLY_ONCE);
+    }
 
     /** Returns all messages to the disk. Nothing may be in flight. */
     public abstract void rewind();
@@ -133,9 +144,15 @@ public abstract class Sender {
     /** Whether the connection ended for no known reason, with one packet of this sender and nothing else in flight. */
     protected final boolean wasAlone(RemoteException reason) {
         Disconnect facts = reason.disconnect();
-        return window.size() == 1
+        return inflight.size() == 1
                 && !reason.isBrokerFault()
                 && (facts == null ? reason.isTimeout() : facts.hadOneOwnPublish());
+    }
+
+    /** Whether a packet of this sender can have ended the connection. */
+    protected static boolean mayBeOwnFault(RemoteException reason) {
+        Disconnect facts = reason.disconnect();
+        return !reason.isOwnReconnect() && !reason.isBrokerFault() && (facts == null || facts.ownPublishes() > 0);
     }
 
     protected final HangUpPolicy.Decision hungUp(HangUpPolicy.Attempt attempt) {
@@ -171,9 +188,8 @@ public abstract class Sender {
         return outcomes.rejection();
     }
 
-    public void reconfigure(BridgeSettings settings, RateLimit bridgeRate) {
+    public void reconfigure(BridgeSettings settings) {
         this.settings = settings;
-        flow.setBridgeRate(bridgeRate);
         hangUps.release(now());
         feeds.forEach(PartitionFeed::intervalChanged);
     }
@@ -200,7 +216,7 @@ public abstract class Sender {
         outcomes.countRetries(
                 reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, inflightMessages());
         if (reason.isTimeout()) {
-            inflight().stream()
+            inflight.stream()
                     .mapToInt(packet -> packet.publish().payload().length)
                     .max()
                     .ifPresent(ackTimeout::timedOut);
@@ -208,14 +224,15 @@ public abstract class Sender {
     }
 
     /** Fails all packets in flight, and reads the partitions again from their first unsettled messages. */
-    public final void requeue(PublishFailure failure) {
-        inflight().forEach(packet -> packet.complete(failure));
+    public final void requeue(RemoteException reason) {
+        PublishFailure failure = new PublishFailure(PublishFailure.Kind.INTERRUPTED, reason);
+        List.copyOf(inflight).forEach(packet -> packet.complete(failure));
         rewind();
     }
 
     /** Continues the interrupted packets on a resumed session. */
     public final void resume(PublishingConnection connection) {
-        transmit(connection, false, inflight());
+        transmit(connection, false, List.copyOf(inflight));
     }
 
     public final void close() {
@@ -290,32 +307,34 @@ public abstract class Sender {
         flowStats = connection == null ? FlowStats.NONE : flow.stats();
     }
 
-    /** Takes room in the window and on the link. */
-    protected final LinkShare.Sent reserve(OutboundPublish publish) {
-        window.add(publish);
-        return link.send(publish.packetSize(), publish.qos(), now());
-    }
-
     protected final void transmit(
             PublishingConnection connection, boolean alone, List<? extends Transmission> packets) {
         context.outbound().send(new GenericMessage<>(new RemotePublisher.Deliveries(connection, alone, packets)));
     }
 
-    public final void leftLink(LinkShare.Sent sent, boolean acknowledged) {
+    final void leftLink(LinkShare.Sent sent, boolean acknowledged) {
         link.complete(sent, acknowledged && sent.atNanos() - connectedAt >= 0);
         pump.runSoon();
     }
 
-    public static boolean isResponse(@Nullable PublishFailure failure) {
+    static boolean isResponse(@Nullable PublishFailure failure) {
         return failure == null || failure.cause().reason() == Reason.REASON_CODE;
     }
 
-    protected final void responded(OutboundPublish publish, long sentAtNanos) {
-        onResponse.run();
-        ackTimeout.acknowledged(publish.payload().length, now() - sentAtNanos);
+    /** The packet has left the window; the retry advice decides on its messages next. */
+    void completed(Transmission packet, @Nullable PublishFailure failure) {
+        inflight.remove(packet);
+        if (failure == null) {
+            hangUps.accepted(packet.sentAtNanos());
+        }
+        if (isResponse(failure)) {
+            onResponse.run();
+            ackTimeout.acknowledged(packet.publish().payload().length, now() - packet.sentAtNanos());
+        }
+        pump.runSoon();
     }
 
-    public final RetryPolicy retryPolicy() {
+    protected final RetryPolicy retryPolicy() {
         return new RetryPolicy(settings.maxPublishRetries(), retryDelays);
     }
 

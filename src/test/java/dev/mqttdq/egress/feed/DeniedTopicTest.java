@@ -120,11 +120,9 @@ class DeniedTopicTest {
                         .join());
     }
 
-    @SuppressWarnings("NullAway") // A feed asks a delivery only for its messages.
     private void sendAvailable() {
         for (StoredMessage message = feed.next(); message != null; message = feed.next()) {
-            Delivery delivery = new Delivery(null, feed, message, null, null);
-            feed.sent(delivery);
+            feed.sent(message);
             if (denied.contains(message.message().topic())) {
                 feed.retryLater(message, Duration.ofMillis(20));
             } else {

@@ -16,8 +16,10 @@ import dev.mqttdq.testkit.MemoryQueue;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -64,7 +66,7 @@ class PartitionFeedTest {
 
         assertThat(take(4)).containsExactly("0a", "1b", "2a", "3c");
         assertThat(onLoop(feed::backlog)).isZero();
-        assertThat(onLoop(() -> List.copyOf(feed.inflight().keySet()))).containsExactly(0L, 1L, 2L, 3L);
+        assertThat(onLoop(() -> List.copyOf(feed.inflight))).containsExactly(0L, 1L, 2L, 3L);
     }
 
     @Test
@@ -195,7 +197,7 @@ class PartitionFeedTest {
         run(this::loseConnection);
 
         assertThat(onLoop(feed::backlog)).isZero();
-        assertThat(onLoop(() -> feed.inflight().size())).isZero();
+        assertThat(onLoop(() -> feed.inflight.size())).isZero();
         assertThat(take(3)).containsExactly("0a", "2a", "3c");
         assertThat(attempt("0a")).isEqualTo(2);
         assertThat(attempt("2a")).isEqualTo(1);
@@ -294,7 +296,7 @@ class PartitionFeedTest {
             run(() -> {
                 feed.replenish(BATCH);
                 StoredMessage message;
-                while (feed.inflight().size() < window && (message = feed.next()) != null) {
+                while (feed.inflight.size() < window && (message = feed.next()) != null) {
                     refused.remove(message.offset());
                     String topic = message.message().topic();
                     long offset = message.offset();
@@ -302,14 +304,15 @@ class PartitionFeedTest {
                             .as("refused, of the topic, and before " + name(message))
                             .noneMatch(before ->
                                     before < offset && queue.topic(before).equals(topic));
-                    feed.sent(delivery(message));
+                    feed.sent(message);
+                    sent.add(message);
                 }
-                for (Delivery delivery : List.copyOf(feed.inflight().values())) {
+                for (StoredMessage pending : inflight()) {
                     switch (random.nextInt(3)) {
-                        case 0 -> feed.settle(delivery.message(), Settlement.PUBLISHED);
+                        case 0 -> feed.settle(pending, Settlement.PUBLISHED);
                         case 1 -> {
-                            refused.add(delivery.message().offset());
-                            feed.retryLater(delivery.message(), Duration.ofMillis(random.nextInt(3)));
+                            refused.add(pending.offset());
+                            feed.retryLater(pending, Duration.ofMillis(random.nextInt(3)));
                         }
                         default -> {}
                     }
@@ -421,9 +424,8 @@ class PartitionFeedTest {
         run(() -> counted.replenish(BATCH));
         StoredMessage message = onLoop(counted::next);
         run(() -> {
-            Delivery delivery = delivery(message);
-            counted.sent(delivery);
-            counted.retryLater(delivery.message(), Duration.ZERO);
+            counted.sent(message);
+            counted.retryLater(message, Duration.ZERO);
         });
         await().until(counted::hasNext);
         StoredMessage again = onLoop(counted::next);
@@ -525,7 +527,7 @@ class PartitionFeedTest {
                     if (message == null) {
                         break;
                     }
-                    feed.sent(delivery(message));
+                    feed.sent(message);
                     sent.add(message);
                     taken.add(name(message));
                 }
@@ -558,17 +560,22 @@ class PartitionFeedTest {
     }
 
     private void refuse(String name, Duration delay) {
-        run(() -> feed.retryLater(inflight(name).message(), delay));
+        run(() -> feed.retryLater(inflight(name), delay));
     }
 
     private int attempt(String name) {
-        return onLoop(() -> inflight(name).number());
+        return onLoop(() -> feed.failures(inflight(name)).attempts() + 1);
     }
 
-    private Delivery inflight(String name) {
-        Delivery delivery = feed.inflight().get(message(name).offset());
-        assertThat(delivery).as(name + " in flight").isNotNull();
-        return delivery;
+    private StoredMessage inflight(String name) {
+        assertThat(feed.inflight).as(name + " in flight").contains(message(name).offset());
+        return message(name);
+    }
+
+    private List<StoredMessage> inflight() {
+        Map<Long, StoredMessage> byOffset = new HashMap<>();
+        sent.forEach(message -> byOffset.put(message.offset(), message));
+        return feed.inflight.stream().map(byOffset::get).toList();
     }
 
     private StoredMessage message(String name) {
@@ -582,14 +589,9 @@ class PartitionFeedTest {
         return message.offset() + message.message().topic();
     }
 
-    @SuppressWarnings("NullAway") // A feed asks a delivery only for its messages.
-    private Delivery delivery(StoredMessage message) {
-        return new Delivery(null, feed, message, null, null);
-    }
-
     /** As if each message had been alone when the connection ended. */
     private void loseConnection() {
-        feed.inflight().values().forEach(delivery -> feed.interrupted(delivery.message(), true));
+        inflight().forEach(message -> feed.interrupted(message, true));
         feed.rewind();
     }
 

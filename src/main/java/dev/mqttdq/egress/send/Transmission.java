@@ -1,8 +1,10 @@
-package dev.mqttdq.egress.feed;
+package dev.mqttdq.egress.send;
 
 import dev.mqttdq.egress.flow.LinkShare;
 import dev.mqttdq.egress.retry.PublishAttempt;
 import dev.mqttdq.egress.retry.PublishFailure;
+import dev.mqttdq.egress.retry.RetryPolicy;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishExchange;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -27,29 +29,35 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         RESOLVED
     }
 
+    private final Sender<?> sender;
     private final OutboundPublish publish;
     private final LinkShare.Sent sent;
     private final int number;
     private final PublishExchange exchange = new PublishExchange(this::transferred);
     private State state = State.CREATED;
+    private boolean onLink = true;
+    private boolean writtenQos0;
     private @Nullable BiConsumer<PublishAttempt, @Nullable PublishFailure> observer;
 
-    protected Transmission(OutboundPublish publish, LinkShare.Sent sent, int number) {
+    /** Takes room in the sender's window and on its link. */
+    protected Transmission(Sender<?> sender, OutboundPublish publish, int number) {
+        this.sender = sender;
         this.publish = publish;
-        this.sent = sent;
         this.number = number;
+        sender.window.add(publish);
+        sent = sender.link.send(publish.packetSize(), publish.qos(), sender.now());
     }
 
     public final OutboundPublish publish() {
         return publish;
     }
 
-    public final PublishExchange exchange() {
+    final PublishExchange exchange() {
         return exchange;
     }
 
-    public final LinkShare.Sent sent() {
-        return sent;
+    public final long sentAtNanos() {
+        return sent.atNanos();
     }
 
     @Override
@@ -57,14 +65,36 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         return number;
     }
 
-    /** A QoS 2 packet has its PUBREC, or a QoS 0 packet is written. */
-    protected void transferred() {}
+    @Override
+    public final RetryPolicy policy() {
+        return sender.retryPolicy();
+    }
 
-    /** The packet leaves the window; the retry advice decides on its messages next. */
-    protected abstract void completed(@Nullable PublishFailure failure);
+    /** A QoS 2 packet has its PUBREC, or a QoS 0 packet is written and awaits only its confirmation. */
+    private void transferred() {
+        if (state == State.IN_FLIGHT && publish.qos() == Qos.AT_MOST_ONCE && !writtenQos0) {
+            writtenQos0 = true;
+            sender.window.qos0Written();
+        }
+        leaveLink(true);
+    }
 
-    protected final boolean isInFlight() {
-        return state == State.IN_FLIGHT;
+    /** QoS 0 gives no round-trip time, because its confirmation is delayed. */
+    private void leaveLink(boolean acknowledged) {
+        if (onLink) {
+            onLink = false;
+            sender.leftLink(sent, acknowledged && publish.qos() != Qos.AT_MOST_ONCE);
+        }
+    }
+
+    @Override
+    public void accept(@Nullable RemoteException rejection) {
+        if (rejection == null) {
+            complete(null);
+        } else {
+            // With the bridge's name in the log lines.
+            sender.loop.runNow(() -> complete(new PublishFailure(PublishFailure.Kind.REJECTED, rejection)));
+        }
     }
 
     /** Called again when a resumed session continues the delivery. */
@@ -80,7 +110,9 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
     public final void complete(@Nullable PublishFailure failure) {
         if (state == State.IN_FLIGHT && observer != null) {
             state = State.COMPLETED;
-            completed(failure);
+            sender.window.remove(publish, writtenQos0);
+            leaveLink(Sender.isResponse(failure));
+            sender.completed(this, failure);
             observer.accept(this, failure);
         }
     }

@@ -1,4 +1,4 @@
-package dev.mqttdq.egress.feed;
+package dev.mqttdq.egress.send;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.egress.feed.ConnectorContext;
+import dev.mqttdq.egress.feed.PartitionFeed;
+import dev.mqttdq.egress.feed.PartitionFeeds;
+import dev.mqttdq.egress.feed.SendGate;
+import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.egress.retry.PublishFailure;
-import dev.mqttdq.egress.send.MessageSender;
-import dev.mqttdq.egress.send.Sender;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
@@ -38,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -79,11 +83,10 @@ class DeliveryTest {
             new ConnectionLog("b", () -> 0),
             new RepeatedWarning(() -> 0),
             new RepeatedWarning(() -> 0),
-            new HangUpPolicy("b", new BackOff(network.random()), 0));
+            new HangUpPolicy("b", new BackOff(network.random()), 0),
+            new AtomicReference<>(new RateLimit(0)));
     private final MessageSender sender = new MessageSender(
-            new Sender.Parts(context, loop, feeds, new CoalescedTask(loop, feed::recordPublished), () -> {}),
-            settings,
-            new RateLimit(0));
+            new Sender.Parts(context, loop, feeds, new CoalescedTask(loop, feed::recordPublished), () -> {}), settings);
 
     @BeforeEach
     void connect() {
@@ -99,14 +102,14 @@ class DeliveryTest {
     @Test
     void settlesItsMessageOnlyOnce() {
         Delivery delivery = send();
-        assertThat(feeds.inflight()).containsExactly(delivery);
+        assertThat(sender.inflight).containsExactly(delivery);
 
         delivery.complete(null);
         delivery.settle();
         thread.runPendingTasks();
 
         assertThat(queue.settled()).isEqualTo(Map.of(0L, Settlement.PUBLISHED));
-        assertThat(feeds.inflight()).isEmpty();
+        assertThat(sender.inflight).isEmpty();
         assertThatIllegalStateException().isThrownBy(delivery::settle);
         assertThatIllegalStateException().isThrownBy(() -> delivery.requeue(false));
     }
@@ -129,7 +132,7 @@ class DeliveryTest {
         assertThat(queue.settled()).isEmpty();
         assertThat(second.number()).isEqualTo(2);
         assertThat(second.wasInterruptedBefore()).isTrue();
-        assertThat(feed.failures(second.message()).attempts()).isEqualTo(1);
+        assertThat(feed.failures(second.message).attempts()).isEqualTo(1);
     }
 
     @Test
@@ -138,8 +141,8 @@ class DeliveryTest {
 
         delivery.retryAfter(Duration.ofHours(1), closed);
 
-        assertThat(feeds.inflight()).isEmpty();
-        assertThat(feed.backlog()).isEqualTo(1);
+        assertThat(sender.inflight).isEmpty();
+        assertThat(feeds.backlog()).isEqualTo(1);
         assertThat(feed.hasNext()).isFalse();
     }
 
@@ -162,9 +165,9 @@ class DeliveryTest {
         Delivery delivery = send();
 
         assertThatIllegalStateException()
-                .isThrownBy(() -> sender.begin(feed, delivery.message(), PUBLISH))
+                .isThrownBy(() -> sender.begin(feed, delivery.message, PUBLISH))
                 .withMessageContaining("window");
-        assertThatIllegalStateException().isThrownBy(() -> feed.sent(delivery));
+        assertThatIllegalStateException().isThrownBy(() -> feed.sent(delivery.message));
     }
 
     private Delivery complete(@Nullable PublishFailure failure) {

@@ -1,0 +1,55 @@
+package dev.mqttdq.egress.send;
+
+import dev.mqttdq.egress.feed.PartitionFeed;
+import dev.mqttdq.egress.retry.PublishFailure;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.StoredMessage;
+import java.time.Duration;
+
+/** One attempt to send one stored message. */
+public final class Delivery extends Transmission {
+
+    private final MessageSender sender;
+    final PartitionFeed feed;
+    final StoredMessage message;
+
+    Delivery(MessageSender sender, PartitionFeed feed, StoredMessage message, OutboundPublish publish) {
+        super(sender, publish, feed.failures(message).attempts() + 1);
+        this.sender = sender;
+        this.feed = feed;
+        this.message = message;
+    }
+
+    /** Whether the previous attempt ended with a disconnect. */
+    boolean wasInterruptedBefore() {
+        return feed.failures(message).interrupted();
+    }
+
+    @Override
+    public void settle() {
+        resolve();
+        sender.outcomes().published(feed, message, number(), sentAtNanos());
+    }
+
+    @Override
+    public void retryAfter(Duration delay, RemoteException cause) {
+        resolve();
+        sender.outcomes().rejected(publish().topic(), number(), cause);
+        feed.retryLater(message, delay);
+    }
+
+    @Override
+    public void requeue(boolean countsAsAttempt) {
+        resolve();
+        feed.interrupted(message, countsAsAttempt);
+    }
+
+    @Override
+    public void deadLetter(DropReason reason, RemoteException cause) {
+        resolve();
+        String detail = cause.getMessage() + (reason == DropReason.HUNG_UP ? PublishFailure.poisonHint(publish()) : "");
+        sender.outcomes().drop(feed, message, reason, number(), detail);
+    }
+}
