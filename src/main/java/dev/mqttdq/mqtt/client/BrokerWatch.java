@@ -9,11 +9,14 @@ import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -36,24 +39,19 @@ final class BrokerWatch implements ConnectionObserver {
 
     private record Diagnosis(LinkWarning warning, long untilNanos) {}
 
-    private static final class Watched {
+    /** One connection or attempt. The {@link LoginLimit} reads the volatile fields under its own lock. */
+    static final class Watched {
+        final MqttConnection connection;
         final ConnectionSettings settings;
-        final long startedAt;
+        private final long startedAt;
+        private boolean afterOutage;
+        volatile @Nullable Long acceptedAtNanos;
+        volatile @Nullable Disconnect end;
 
-        /** Null until the broker accepts the connection. */
-        @Nullable
-        String clientId;
-
-        boolean ignoresPings;
-        boolean afterOutage;
-
-        Watched(ConnectionSettings settings, long startedAt) {
+        private Watched(MqttConnection connection, ConnectionSettings settings, long startedAt) {
+            this.connection = connection;
             this.settings = settings;
             this.startedAt = startedAt;
-        }
-
-        boolean hasSubstituteId() {
-            return clientId != null && !clientId.equals(settings.clientId());
         }
     }
 
@@ -70,13 +68,13 @@ final class BrokerWatch implements ConnectionObserver {
     /** The latest one of each kind that concerns all users of the broker. */
     private final Map<String, Diagnosis> shown = new TreeMap<>();
 
-    private final Map<MqttConnection, Watched> connections = new LinkedHashMap<>();
+    private final Map<MqttConnection, Watched> connections = Collections.synchronizedMap(new LinkedHashMap<>());
     private final Map<String, Long> loggedAt = new HashMap<>();
 
-    /** Copies for {@link #warnings}, which every bridge of the broker calls. */
-    private @Nullable LinkWarning substituteId;
+    /** Apart from the other connections, because every bridge of the broker calls {@link #warnings}. */
+    private final Map<MqttConnection, LinkWarning> substituteIds = new LinkedHashMap<>();
 
-    private int ignoringPings;
+    private final Set<MqttConnection> ignoringPings = new HashSet<>();
     private int unconfirmed;
     private long attemptFailedAtNanos;
 
@@ -84,7 +82,7 @@ final class BrokerWatch implements ConnectionObserver {
         key = broker.key();
         called = broker.called();
         nanoTime = ioThread::nanoTime;
-        loginLimit = new LoginLimit(broker, ioThread, random);
+        loginLimit = new LoginLimit(broker, connections.values(), ioThread, random);
         attemptFailedAtNanos = nanoTime.getAsLong() - OUTAGE_NANOS;
     }
 
@@ -106,20 +104,17 @@ final class BrokerWatch implements ConnectionObserver {
 
     @Override
     public synchronized void connecting(MqttConnection connection, ConnectionSettings settings) {
-        long now = nanoTime.getAsLong();
-        connections.put(connection, new Watched(settings, now));
-        loginLimit.connecting(connection, settings);
+        connections.put(connection, new Watched(connection, settings, nanoTime.getAsLong()));
     }
 
     @Override
     public synchronized void accepted(MqttConnection connection, String clientId) {
         Watched watched = of(connection);
-        watched.clientId = clientId;
+        watched.acceptedAtNanos = nanoTime.getAsLong();
         throttle.opened(watched.settings.server());
         watched.afterOutage = nanoTime.getAsLong() - attemptFailedAtNanos < OUTAGE_NANOS;
-        loginLimit.accepted(connection);
-        if (watched.hasSubstituteId()) {
-            substituteId = log(substituteIdWarning(watched));
+        if (!clientId.equals(watched.settings.clientId())) {
+            substituteIds.put(connection, log(substituteIdWarning(watched.settings.clientId(), clientId)));
         }
     }
 
@@ -135,13 +130,10 @@ final class BrokerWatch implements ConnectionObserver {
     @Override
     public synchronized void ignoresPings(MqttConnection connection, boolean ignores) {
         // A connection that is disconnecting still samples its pings.
-        Watched watched = connections.get(connection);
-        if (watched != null && watched.ignoresPings != ignores) {
-            watched.ignoresPings = ignores;
-            ignoringPings += ignores ? 1 : -1;
-            if (ignores) {
-                log(pingWarning());
-            }
+        if (!ignores) {
+            ignoringPings.remove(connection);
+        } else if (connections.containsKey(connection) && ignoringPings.add(connection)) {
+            log(pingWarning());
         }
     }
 
@@ -164,10 +156,11 @@ final class BrokerWatch implements ConnectionObserver {
     public synchronized void lost(MqttConnection connection, Disconnect facts) {
         long now = nanoTime.getAsLong();
         Watched watched = of(connection);
+        watched.end = facts;
         if (closes.size() == MAX_CLOSES) {
             closes.remove(0);
         }
-        closes.add(new CloseDiagnosis.Close(now, facts, watched.afterOutage, loginLimit.lost(connection, facts)));
+        closes.add(new CloseDiagnosis.Close(now, facts, watched.afterOutage, loginLimit.lost(watched, facts)));
         diagnoses.values().removeIf(diagnosis -> now - diagnosis.untilNanos >= 0);
         LinkWarning warning = CloseDiagnosis.of(
                 watched.settings.broker(), closes, loginLimit.isImposed() && !loginLimit.isChecking());
@@ -191,19 +184,11 @@ final class BrokerWatch implements ConnectionObserver {
 
     @Override
     public synchronized void closed(MqttConnection connection) {
-        loginLimit.closed(connection);
+        ignoringPings.remove(connection);
+        substituteIds.remove(connection);
         Watched watched = connections.remove(connection);
-        if (watched == null || watched.clientId == null) {
-            return;
-        }
-        throttle.closed(watched.settings.server());
-        ignoringPings -= watched.ignoresPings ? 1 : 0;
-        if (watched.hasSubstituteId()) {
-            substituteId = connections.values().stream()
-                    .filter(Watched::hasSubstituteId)
-                    .findFirst()
-                    .map(this::substituteIdWarning)
-                    .orElse(null);
+        if (watched != null && watched.acceptedAtNanos != null) {
+            throttle.closed(watched.settings.server());
         }
     }
 
@@ -216,12 +201,10 @@ final class BrokerWatch implements ConnectionObserver {
         if (loginLimit.isImposed() && warnings.stream().noneMatch(LinkWarning::losesIncoming)) {
             warnings.add(0, loginLimit.warning());
         }
-        if (ignoringPings > 0 || unconfirmed >= UNCONFIRMED_FOR_QOS_1) {
+        if (!ignoringPings.isEmpty() || unconfirmed >= UNCONFIRMED_FOR_QOS_1) {
             warnings.add(pingWarning());
         }
-        if (substituteId != null) {
-            warnings.add(substituteId);
-        }
+        substituteIds.values().stream().findFirst().ifPresent(warnings::add);
         return warnings;
     }
 
@@ -235,14 +218,11 @@ final class BrokerWatch implements ConnectionObserver {
                 "Check the broker, and any gateway in front of it");
     }
 
-    private LinkWarning substituteIdWarning(Watched watched) {
+    private LinkWarning substituteIdWarning(String refused, String used) {
         return new LinkWarning(
                 "client_id_substituted",
                 "%s refuses the client ID '%s', so '%s' is used"
-                        .formatted(
-                                called,
-                                Printable.of(watched.settings.clientId()),
-                                Printable.of(String.valueOf(watched.clientId))),
+                        .formatted(called, Printable.of(refused), Printable.of(used)),
                 "No action is needed if the broker forbids dots, as NATS does; otherwise allow the first ID");
     }
 

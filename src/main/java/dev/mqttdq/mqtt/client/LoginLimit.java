@@ -8,19 +8,17 @@ import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
-import dev.mqttdq.mqtt.MessageListener;
-import dev.mqttdq.mqtt.MqttConnection;
-import dev.mqttdq.mqtt.ReceiveBudget;
+import dev.mqttdq.mqtt.client.BrokerWatch.Watched;
 import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,37 +50,11 @@ final class LoginLimit {
         UNKNOWN
     }
 
-    private static final class Login {
-        final MqttConnection connection;
-        final ConnectionSettings settings;
-
-        @Nullable
-        Long acceptedAtNanos;
-
-        @Nullable
-        Disconnect end;
-
-        Login(MqttConnection connection, ConnectionSettings settings) {
-            this.connection = connection;
-            this.settings = settings;
-        }
-
-        boolean isEstablished(long now) {
-            return acceptedAtNanos != null && now - acceptedAtNanos > WINDOW.toNanos();
-        }
-
-        /** A takeover of the same client ID is normal. */
-        boolean competesWith(Login other) {
-            return settings.server().equals(other.settings.server())
-                    && !settings.clientId().equals(other.settings.clientId());
-        }
-    }
-
     private final BrokerSettings broker;
     private final Network.IoThread ioThread;
     private final BackOff checkIntervals;
     private final BackOff retryIntervals;
-    private final Map<MqttConnection, Login> logins = new LinkedHashMap<>();
+    private final Collection<Watched> connections;
     private long coexistedAtNanos;
     private long nextCheckNanos;
     private int inconclusiveChecks;
@@ -91,8 +63,11 @@ final class LoginLimit {
     private volatile @Nullable ConnectionSettings sourceSession;
     private volatile @Nullable Will will;
 
-    LoginLimit(BrokerSettings broker, Network.IoThread ioThread, RandomGenerator random) {
+    /** @param connections a synchronized, live view of those to the broker */
+    LoginLimit(
+            BrokerSettings broker, Collection<Watched> connections, Network.IoThread ioThread, RandomGenerator random) {
         this.broker = broker;
+        this.connections = connections;
         this.ioThread = ioThread;
         checkIntervals = new BackOff(Duration.ofHours(1), Duration.ofDays(1), random);
         retryIntervals = new BackOff(Duration.ofSeconds(10), Duration.ofHours(1), random);
@@ -134,38 +109,32 @@ final class LoginLimit {
                 "No action is needed. To share one connection for good, set " + broker.key() + ".clientid");
     }
 
-    synchronized void connecting(MqttConnection connection, ConnectionSettings settings) {
-        if (mayApplyTo(settings.broker())) {
-            logins.put(connection, new Login(connection, settings));
-        }
+    private Stream<Watched> logins() {
+        return List.copyOf(connections).stream().filter(login -> mayApplyTo(login.settings.broker()));
     }
 
-    synchronized void accepted(MqttConnection connection) {
-        Login login = logins.get(connection);
-        if (login != null) {
-            login.acceptedAtNanos = ioThread.nanoTime();
-        }
-    }
-
-    synchronized void closed(MqttConnection connection) {
-        logins.remove(connection);
+    private static boolean isEstablished(Watched login, long now) {
+        Long acceptedAtNanos = login.acceptedAtNanos;
+        return acceptedAtNanos != null && now - acceptedAtNanos > WINDOW.toNanos();
     }
 
     /** Returns whether another connection of this service may have displaced this one, and starts a check if so. */
-    synchronized boolean lost(MqttConnection connection, Disconnect facts) {
-        Login lost = logins.get(connection);
-        if (lost == null) {
+    synchronized boolean lost(Watched lost, Disconnect facts) {
+        if (!mayApplyTo(lost.settings.broker())) {
             return false;
         }
-        lost.end = facts;
         long now = ioThread.nanoTime();
-        List<Login> others = logins.values().stream().filter(lost::competesWith).toList();
-        if (lost.isEstablished(now) && others.stream().anyMatch(other -> other.isEstablished(now))) {
+        // A takeover of the same client ID is normal.
+        List<Watched> others = logins().filter(other -> other.settings.server().equals(lost.settings.server())
+                        && !other.settings.clientId().equals(lost.settings.clientId()))
+                .toList();
+        boolean besideEstablished = others.stream().anyMatch(other -> isEstablished(other, now));
+        if (besideEstablished && isEstablished(lost, now)) {
             coexistedAtNanos = now;
         }
         boolean suspected = facts.mayBeTakeover()
                 && now - coexistedAtNanos >= COEXISTENCE_VALID.toNanos()
-                && (checking || (!others.isEmpty() && others.stream().noneMatch(other -> other.isEstablished(now))));
+                && (checking || (!others.isEmpty() && !besideEstablished));
         if (suspected && !imposed && !checking && now - nextCheckNanos >= 0) {
             // An ACL is sure to allow this ID, but a session under it must not be touched.
             beginCheck(lost.settings.sessionExpiry().isZero() ? lost.settings.clientId() : null);
@@ -242,9 +211,8 @@ final class LoginLimit {
         checking = true;
         // A slow link may need longer to become idle.
         after(capped(QUIET.multipliedBy(1L + inconclusiveChecks)), () -> {
-            List<Login> open = logins.values().stream()
-                    .filter(login -> login.acceptedAtNanos != null)
-                    .toList();
+            List<Watched> open =
+                    logins().filter(login -> login.acceptedAtNanos != null).toList();
             if (open.size() == 1) {
                 new Check(open.get(0), clientId).second.connect();
             } else {
@@ -293,11 +261,11 @@ final class LoginLimit {
      * the session and its QoS 1 and 2 messages survive if it displaces the first. Each step holds the limit's lock.
      */
     private final class Check implements ConnectionListener<BrokerConnection> {
-        private final Login first;
+        private final Watched first;
         private final BrokerConnection second;
         private boolean ended;
 
-        Check(Login first, @Nullable String clientId) {
+        Check(Watched first, @Nullable String clientId) {
             this.first = first;
             ConnectionSettings open = first.settings;
             second = ioThread.dedicated(
@@ -307,9 +275,7 @@ final class LoginLimit {
                                             : clientId)
                             .withWill(null)
                             .with(open.options().withMarker(null).withObserver(ConnectionObserver.NONE)),
-                    ReceiveBudget.unlimited(),
-                    this,
-                    MessageListener.NONE);
+                    this);
         }
 
         @Override
@@ -320,7 +286,7 @@ final class LoginLimit {
         private void judge() {
             Disconnect facts = first.end;
             if (facts == null) {
-                after(QUIET, () -> end(logins.containsValue(first) ? Result.COEXISTED : Result.UNKNOWN));
+                after(QUIET, () -> end(connections.contains(first) ? Result.COEXISTED : Result.UNKNOWN));
             } else if (facts.mayBeTakeover() && facts.hadNothingInFlight()) {
                 // A link that ends every connection at that age would end the second one too.
                 after(imposed ? Duration.ZERO : capped(facts.lifetime().plus(WINDOW)), () -> end(Result.DISPLACED));

@@ -1,6 +1,5 @@
 package dev.mqttdq.mqtt.client;
 
-import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.mqtt.ConnectionListener;
@@ -18,23 +17,16 @@ import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.connection.NioPlatform;
 import dev.mqttdq.mqtt.connection.ServerVersions;
 import dev.mqttdq.mqtt.connection.TargetResolver;
-import dev.mqttdq.mqtt.packet.Connack;
-import dev.mqttdq.mqtt.packet.Login;
-import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
 import dev.mqttdq.mqtt.shared.SharedConnection;
 import dev.mqttdq.mqtt.shared.SharedPublisher;
 import dev.mqttdq.mqtt.shared.SharedSubscriber;
 import dev.mqttdq.mqtt.transport.TlsClients;
 import io.netty.channel.EventLoop;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -56,8 +48,7 @@ public final class Network implements AutoCloseable {
     private final HeapShare held = new HeapShare(MemoryBudget.OF_PROCESS.bufferBytes(), 16L << 20);
 
     private final TlsClients tls;
-    private final TargetResolver resolver;
-    private final ServerVersions versions = new ServerVersions();
+    private final BrokerConnection.Services services;
     /** By server and exact client ID, or by remote and index among its connections. */
     private final Map<List<Object>, SharedConnection> shared = new ConcurrentHashMap<>();
 
@@ -84,7 +75,8 @@ public final class Network implements AutoCloseable {
     private Network(Platform platform, TlsClients tls) {
         this.platform = platform;
         this.tls = tls;
-        resolver = new TargetResolver(platform.blockingTasks(), tls);
+        services = new BrokerConnection.Services(
+                platform, new TargetResolver(platform.blockingTasks(), tls), new ServerVersions());
     }
 
     TlsClients tls() {
@@ -93,7 +85,7 @@ public final class Network implements AutoCloseable {
 
     /** Call it before connecting. */
     public void storeVersionsIn(VersionStore store) {
-        versions.storeIn(store);
+        services.versions().storeIn(store);
     }
 
     public Platform platform() {
@@ -101,7 +93,7 @@ public final class Network implements AutoCloseable {
     }
 
     TargetResolver resolver() {
-        return resolver;
+        return services.resolver();
     }
 
     /** For jitter and identifiers. */
@@ -187,7 +179,12 @@ public final class Network implements AutoCloseable {
                 ConnectionListener<? super BrokerConnection> listener,
                 MessageListener messages) {
 
-            return new BrokerConnection(settings, platform, resolver, versions, thread, budget, listener, messages);
+            return new BrokerConnection(settings, services, thread, budget, listener, messages);
+        }
+
+        /** The same for one that acknowledges no message. */
+        BrokerConnection dedicated(ConnectionSettings settings, ConnectionListener<? super BrokerConnection> listener) {
+            return dedicated(settings, ReceiveBudget.unlimited(), listener, MessageListener.NONE);
         }
 
         /**
@@ -245,7 +242,7 @@ public final class Network implements AutoCloseable {
                 int index = Math.floorMod(settings.clientId().hashCode(), broker.connections());
                 return new SharedPublisher(shared(pooled(broker, index)), settings, thread, listener);
             }
-            return dedicated(settings, ReceiveBudget.unlimited(), listener, MessageListener.NONE);
+            return dedicated(settings, listener);
         }
 
         private PublishingConnection onOnlyConnection(
@@ -255,7 +252,7 @@ public final class Network implements AutoCloseable {
                     withWill(onlyConnection(settings.broker(), source), limit),
                     source == null ? LoginLimit.withoutSession(settings) : inSession(source, settings),
                     thread,
-                    new ForeignSession(listener));
+                    listener);
         }
 
         /**
@@ -279,22 +276,7 @@ public final class Network implements AutoCloseable {
                     return new SharedPublisher(open, settings, thread, listener);
                 }
             }
-            return dedicated(settings, ReceiveBudget.unlimited(), listener, MessageListener.NONE);
-        }
-    }
-
-    /** Keeps a publisher from resuming its exchanges in a session that is not its own. */
-    private record ForeignSession(ConnectionListener<PublishingConnection> listener)
-            implements ConnectionListener<PublishingConnection> {
-
-        @Override
-        public void connected(PublishingConnection connection, Connack connack) {
-            listener.connected(connection, connack.withoutSession());
-        }
-
-        @Override
-        public void disconnected(RemoteException reason) {
-            listener.disconnected(reason);
+            return dedicated(settings, listener);
         }
     }
 
@@ -374,47 +356,7 @@ public final class Network implements AutoCloseable {
     }
 
     private SharedConnection shared(List<Object> key) {
-        return shared.computeIfAbsent(
-                key, any -> new SharedConnection(platform, resolver, versions, platform.nextIoThread()));
-    }
-
-    /** A hash of the contents of a broker's files, and of the version of its SSL bundle. Fails if one cannot be read. */
-    CompletableFuture<Integer> fingerprint(BrokerSettings broker) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        int all = System.identityHashCode(tls.bundle(broker.ssl()));
-                        for (Path file : broker.files()) {
-                            all = 31 * all + Arrays.hashCode(RegularFile.read(file));
-                        }
-                        return all;
-                    } catch (IOException e) {
-                        throw new CompletionException(e);
-                    }
-                },
-                platform.blockingTasks());
-    }
-
-    /**
-     * Whether a working connection may be closed for a broker's current files. Fails if the credentials are unusable.
-     */
-    CompletableFuture<Boolean> acceptsRenewal(BrokerSettings broker) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        Login login = Login.of(broker);
-                        if ((broker.access().passwordFile() != null
-                                        && login.password().isEmpty())
-                                || (broker.access().usernameFile() != null
-                                        && login.username().isEmpty())) {
-                            throw new IOException("username_file or password_file is empty");
-                        }
-                        return !broker.ssl().enable() || tls.acceptsRenewal(broker);
-                    } catch (IOException e) {
-                        throw new CompletionException(e);
-                    }
-                },
-                platform.blockingTasks());
+        return shared.computeIfAbsent(key, any -> new SharedConnection(services, platform.nextIoThread()));
     }
 
     /** Waits for graceful disconnects, then ends the threads. Stop all sessions first. */

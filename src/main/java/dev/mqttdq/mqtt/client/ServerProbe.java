@@ -5,10 +5,7 @@ import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.ConnectionListener;
-import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
-import dev.mqttdq.mqtt.MessageListener;
-import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.client.Network.IoThread;
 import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.packet.Connack;
@@ -40,56 +37,28 @@ final class ServerProbe implements ConnectionListener<BrokerConnection> {
     private @Nullable BrokerConnection connection;
     private int attempts;
 
-    /** @param available runs after each successful check, until {@link #stop} */
-    private ServerProbe(
+    /**
+     * @param inUse the settings of the working connection, with the rotation of the server to check
+     * @param available runs after each successful check, until {@link #stop}
+     */
+    ServerProbe(
             EventLoop loop,
             IoThread ioThread,
-            ConnectionSettings settings,
+            ConnectionSettings inUse,
             IntFunction<Duration> intervalByAttempts,
             Lease lease,
             Runnable available) {
         this.lease = lease;
         this.loop = loop;
         this.ioThread = ioThread;
-        this.settings = settings;
+        settings = ConnectionSettings.ofPublisher(inUse.broker(), inUse.version(), clientId(inUse), inUse.keepalive())
+                .with(inUse.options().withMarker(null));
         this.intervalByAttempts = intervalByAttempts;
         this.available = available;
     }
 
-    static ServerProbe ofPrimary(
-            EventLoop loop,
-            IoThread ioThread,
-            ConnectionSettings inUse,
-            Duration interval,
-            Lease lease,
-            Runnable available) {
-        ConnectionSettings settings = probing(inUse, inUse.options().withRotation(0));
-        return new ServerProbe(loop, ioThread, settings, attempts -> interval, lease, available);
-    }
-
-    /** @param position of the server in use, among the broker's servers */
-    static ServerProbe ofMqtt5(
-            EventLoop loop,
-            IoThread ioThread,
-            ConnectionSettings inUse,
-            int position,
-            Lease lease,
-            Runnable available) {
-        ConnectionOptions options = inUse.options()
-                .with(ConnectionOptions.Feature.VERSION_FALLBACK, false)
-                .withRotation(position);
-        return new ServerProbe(
-                loop,
-                ioThread,
-                probing(inUse, options),
-                attempts -> FIRST_MQTT5_INTERVAL.multipliedBy(1L << Math.min(attempts, MQTT5_DOUBLINGS)),
-                lease,
-                available);
-    }
-
-    private static ConnectionSettings probing(ConnectionSettings inUse, ConnectionOptions options) {
-        return ConnectionSettings.ofPublisher(inUse.broker(), inUse.version(), clientId(inUse), inUse.keepalive())
-                .with(options.withMarker(null));
+    static Duration mqtt5Interval(int attempts) {
+        return FIRST_MQTT5_INTERVAL.multipliedBy(1L << Math.min(attempts, MQTT5_DOUBLINGS));
     }
 
     /** The client ID of a second connection beside this one. */
@@ -109,11 +78,7 @@ final class ServerProbe implements ConnectionListener<BrokerConnection> {
             // Each full round of the rotation starts with the server's next address.
             int rotation = settings.options().rotation()
                     + attempts++ * settings.servers().size();
-            connection = ioThread.dedicated(
-                    settings.with(settings.options().withRotation(rotation)),
-                    ReceiveBudget.unlimited(),
-                    this,
-                    MessageListener.NONE);
+            connection = ioThread.dedicated(settings.with(settings.options().withRotation(rotation)), this);
             connection.connect();
         });
     }

@@ -29,6 +29,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -310,8 +311,7 @@ public final class SupervisedConnection {
         rotation += position - Math.floorMod(rotation, inUse.servers().size());
         Duration interval = inUse.broker().link().primaryRetry();
         if (position > 0 && interval != null) {
-            startProbe(ServerProbe.ofPrimary(
-                    loop, ioThread, inUse, interval, lease, () -> plannedReconnects.execute(this::returnToPrimary)));
+            startProbe(inUse.with(inUse.options().withRotation(0)), attempts -> interval, this::returnToPrimary);
         }
     }
 
@@ -327,12 +327,17 @@ public final class SupervisedConnection {
         changes.negotiated(this, server, negotiated, downgraded);
         if (downgraded && inUse.options().has(ConnectionOptions.Feature.VERSION_FALLBACK)) {
             int position = Math.max(0, inUse.servers().indexOf(server));
-            Runnable upgrade = () -> plannedReconnects.execute(() -> reconnect("with MQTT 5"));
-            startProbe(ServerProbe.ofMqtt5(loop, ioThread, inUse, position, lease, upgrade));
+            ConnectionOptions onlyV5 = inUse.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, false);
+            startProbe(
+                    inUse.with(onlyV5.withRotation(position)),
+                    ServerProbe::mqtt5Interval,
+                    () -> reconnect("with MQTT 5"));
         }
     }
 
-    private void startProbe(ServerProbe probe) {
+    private void startProbe(ConnectionSettings target, IntFunction<Duration> intervals, Runnable reconnect) {
+        ServerProbe probe =
+                new ServerProbe(loop, ioThread, target, intervals, lease, () -> plannedReconnects.execute(reconnect));
         probes.add(probe);
         probe.start();
     }

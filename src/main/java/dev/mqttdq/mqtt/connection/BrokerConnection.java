@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * socket - KeepAliveHandler - [proxy] - [TLS] - [WebSocket] - MqttFrameDecoder - Netty codec
- *        - ConnectHandler - IdleClock - [TokenRenewal] - OutboundHandler - InboundHandler
+ *        - ConnectHandler -  [TokenRenewal] - OutboundHandler - InboundHandler
  * </pre>
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is reported.
@@ -66,10 +66,12 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     private static final int SEND_NO_RETAINED = 2;
     private static final Pattern RESERVED_BY_NATS = Pattern.compile("[.*>\\s]");
 
+    /** What all connections of the process share. */
+    public record Services(Platform platform, TargetResolver resolver, ServerVersions versions) {}
+
     private final ConnectionSettings settings;
     private final BrokerSettings broker;
-    private final Platform platform;
-    private final TargetResolver resolver;
+    private final Services services;
     private final VersionNegotiation negotiation;
     private final ConnectionObserver observer;
     private final EventLoop thread;
@@ -95,18 +97,15 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     public BrokerConnection(
             ConnectionSettings settings,
-            Platform platform,
-            TargetResolver resolver,
-            ServerVersions versions,
+            Services services,
             EventLoop thread,
             ReceiveBudget budget,
             ConnectionListener<? super BrokerConnection> listener,
             MessageListener messages) {
         this.settings = settings;
         broker = settings.broker().withServer(settings.server());
-        this.platform = platform;
-        this.resolver = resolver;
-        negotiation = new VersionNegotiation(settings, versions);
+        this.services = services;
+        negotiation = new VersionNegotiation(settings, services.versions);
         observer = settings.options().observer();
         clientId = settings.clientId();
         this.thread = thread;
@@ -132,7 +131,8 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
             startedAt = thread.ticker().nanoTime();
             deadline = thread.schedule(this::timedOut, limit.toNanos(), TimeUnit.NANOSECONDS);
         });
-        resolver.find(broker)
+        services.resolver
+                .find(broker)
                 .whenComplete((target, failure) -> execute(() -> {
                     if (failure != null) {
                         fail(RemoteException.connectFailed(broker, failure));
@@ -169,7 +169,8 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         long timeout = broker.connectTimeout().toMillis() / target.addresses().size();
         ProxyAddress proxy = broker.access().proxy();
         InetAddress address = settings.inTurn(target.addresses()).get(addressIndex);
-        platform.bootstrap()
+        services.platform
+                .bootstrap()
                 .group(thread)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) Math.min(timeout, Integer.MAX_VALUE))
                 .disableResolver()
@@ -253,7 +254,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     @Override
     public boolean canConfirmQos0() {
-        return pipeline().outbound.canConfirmQos0();
+        return pipeline().outbound.confirmer.method() != Qos0Confirmer.Method.QOS_1;
     }
 
     @Override
@@ -369,7 +370,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         if (pipeline != null) {
             how.accept(pipeline.connect);
             pipeline.inbound.readUntilClosed();
-            platform.closing(pipeline.channel);
+            services.platform.closing(pipeline.channel);
         }
     }
 
@@ -410,7 +411,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 failure.closer(),
                 failure.code(),
                 Duration.ofNanos(thread.ticker().nanoTime() - acceptedAtNanos),
-                isTransferring() ? Duration.ZERO : last.idleClock.idle(),
+                isTransferring() ? Duration.ZERO : last.outbound.idle(),
                 soleSender.inflight(),
                 window == null ? 0 : window.inflight() - soleSender.inflight(),
                 last.subscribing.isEmpty() ? null : last.subscribing.get(0));
@@ -444,7 +445,6 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         private final OutboundHandler outbound;
         private final InboundHandler inbound;
         private final KeepAliveHandler keepAlive;
-        private final IdleClock idleClock = new IdleClock(thread.ticker());
         private final TlsClient.@Nullable Handler tls;
         private final @Nullable TokenRenewal renewal;
         private volatile @Nullable PublishWindow window;
@@ -466,7 +466,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                     Packets.connect(settings.withClientId(clientId), version, target.login()),
                     frames,
                     this);
-            outbound = new OutboundHandler(channel, v5, settings.options().minBytesPerSecond());
+            outbound = new OutboundHandler(channel, settings.options().minBytesPerSecond());
             inbound = new InboundHandler(channel, outbound, budget, this::arrived, messages::released);
             keepAlive = new KeepAliveHandler(
                     outbound,
@@ -485,14 +485,14 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
             // Lenient: closing the connection on invalid UTF-8 would make the broker redeliver the message for ever.
             handlers.addLast(frames, new MqttDecoder(Integer.MAX_VALUE, MAX_CLIENT_ID_BYTES, false));
             handlers.addLast(outbound.byteCounter(), MqttEncoder.INSTANCE);
-            handlers.addLast(connect, idleClock);
+            handlers.addLast(connect);
             renewal = broker.access().authDataFile() == null
                     ? null
                     : new TokenRenewal(
                             channel,
                             broker,
                             target.login().token(),
-                            platform.blockingTasks(),
+                            services.platform.blockingTasks(),
                             BrokerConnection.this::isTransferring,
                             this::failed);
             if (renewal != null) {
@@ -550,12 +550,14 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                             new TopicAliases(Packets.topicAliasMaximum(message), connack.maximumPacketSize()));
                 }
                 if (!settings.receiving() && !settings.sessionExpiry().isZero()) {
-                    outbound.randomizePacketIds(platform.random());
+                    outbound.randomizePacketIds(services.platform.random());
                 }
                 if (probeCreatedSession || !connack.sessionPresent()) {
                     messages.sessionCreated();
                 }
-                outbound.start(observer);
+                if (outbound.confirmer.start(observer)) {
+                    outbound.ping();
+                }
                 keepAlive.start(channel, Packets.keepAlive(message, settings));
                 if (renewal != null) {
                     renewal.schedulePoll();

@@ -73,7 +73,7 @@ final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
         secondsWithoutData = bytesThisSecond > DATA_BYTES || backpressure.getAsBoolean() ? 0 : secondsWithoutData + 1;
         bytesThisSecond = 0;
         receiving = secondsWithoutData < RECEIVING_SECONDS;
-        ignoresPings.accept(outbound.ignoresPings());
+        ignoresPings.accept(outbound.confirmer.ignoresPings());
     }
 
     private void tick(PingSchedule schedule) {

@@ -73,7 +73,7 @@ final class MarkerCheck {
         // The SUBACK follows the UNSUBACK, so finding out whether this broker will need an echo takes no further round
         // trip.
         unsubscribe(topic, code -> needsEcho = code == 0);
-        outbound.request(id -> Packets.subscribeToOwn(id, topic), code -> {
+        subscribe(topic, code -> {
             if (needsEcho) {
                 subscribe(SessionMarker.unreserved(topic));
             } else {
@@ -120,7 +120,12 @@ final class MarkerCheck {
 
     /** A refusal is no reason not to publish: the session then fails its verification, and its messages are resent. */
     private void subscribe(String topic) {
-        outbound.request(id -> Packets.subscribeToOwn(id, topic), code -> finish(null));
+        subscribe(topic, code -> finish(null));
+    }
+
+    /** Without the No Local option of MQTT 5, so that this client receives its own message. */
+    private void subscribe(String topic, IntConsumer reasonCode) {
+        outbound.request(id -> Packets.subscribe(id, topic, 0, Qos.AT_MOST_ONCE, 0, false), reasonCode);
     }
 
     private void unsubscribe(String topic, IntConsumer reasonCode) {

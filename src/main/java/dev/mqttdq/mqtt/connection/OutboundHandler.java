@@ -1,7 +1,6 @@
 package dev.mqttdq.mqtt.connection;
 
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.PublishExchange;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
@@ -20,6 +19,7 @@ import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -51,20 +51,20 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private static final int WRITE_OVERHEAD = 96;
 
     private final Channel channel;
-    private final boolean v5;
     private final TransferProgress progress;
     private final IntObjectMap<Request> requests = new IntObjectHashMap<>();
 
     private final Deque<Qos0Write> unconfirmed = new ArrayDeque<>();
 
     private final ConfirmationSchedule schedule = new ConfirmationSchedule();
-    private final Qos0Confirmer confirmer = new Qos0Confirmer();
+    final Qos0Confirmer confirmer = new Qos0Confirmer();
 
     private boolean confirmationPaused;
     private TopicAliases aliases = new TopicAliases(0, 0);
     private int lastPacketId;
     private int unwrittenReplies;
     private boolean flushScheduled;
+    private long lastPacketNanos;
     private long written;
     private long lastRequestEnd;
     private long confirmed;
@@ -90,11 +90,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    OutboundHandler(Channel channel, boolean v5, int minBytesPerSecond) {
+    OutboundHandler(Channel channel, int minBytesPerSecond) {
         this.channel = channel;
-        this.v5 = v5;
-        progress = new TransferProgress(
-                minBytesPerSecond, channel.eventLoop().ticker().nanoTime());
+        lastPacketNanos = now();
+        progress = new TransferProgress(minBytesPerSecond, now());
     }
 
     /** Counts encoded bytes; belongs on the socket side of the encoder. */
@@ -109,23 +108,11 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         };
     }
 
-    /** Call it before the first message. If earlier connections got no confirmation, a ping tests the broker on its own. */
-    void start(ConnectionObserver observer) {
-        if (confirmer.start(observer)) {
-            ping();
-        }
-    }
-
     /** @param timedOut whether this side has given up */
     void closing(boolean timedOut) {
         if (!unconfirmed.isEmpty()) {
             confirmer.closedUnconfirmed(timedOut);
         }
-    }
-
-    /** See {@code PublishingConnection.canConfirmQos0}. Thread-safe. */
-    boolean canConfirmQos0() {
-        return confirmer.method() != Qos0Confirmer.Method.QOS_1;
     }
 
     void useAliases(TopicAliases offered) {
@@ -154,7 +141,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         boolean resent = exchange.packetId != 0;
         TopicAliases.Alias alias = resent ? null : aliases.of(publish);
         if (publish.qos() != Qos.AT_MOST_ONCE) {
-            request(exchange, id -> Packets.publish(publish, id, v5, resent, alias), code -> {
+            request(exchange, id -> Packets.publish(publish, id, resent, alias), code -> {
                 // A broker may ignore the alias of a message that it rejects.
                 if (alias != null && code < ReasonCodes.FIRST_ERROR) {
                     alias.establish();
@@ -163,7 +150,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
             });
             return;
         }
-        MqttMessage packet = Packets.publish(publish, 0, v5, false, alias);
+        MqttMessage packet = Packets.publish(publish, 0, false, alias);
         Runnable onWritten = exchange.confirmsQos0 ? exchange.onTransferred : () -> result.accept(null);
         send(packet).addListener(write -> {
             if (write.isSuccess()) {
@@ -283,10 +270,6 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    boolean ignoresPings() {
-        return confirmer.ignoresPings();
-    }
-
     private void pingResponse() {
         confirm(confirmer.pingAnswered());
         confirmQos0AtIntervals();
@@ -308,6 +291,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
                 // In the same TCP segment as the messages, the ping costs two bytes.
                 confirmQos0AtIntervals();
                 flushScheduled = false;
+                lastPacketNanos = now();
                 channel.flush();
             });
         }
@@ -326,6 +310,17 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
             case PINGRESP -> pingResponse();
             default -> ctx.fireChannelRead(packet);
         }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        lastPacketNanos = now();
+        ctx.fireChannelReadComplete();
+    }
+
+    /** Since the last MQTT packet in either direction; a closing TLS alert or WebSocket frame does not count. */
+    Duration idle() {
+        return Duration.ofNanos(now() - lastPacketNanos);
     }
 
     private void pubrec(MqttMessage message) throws IOException {

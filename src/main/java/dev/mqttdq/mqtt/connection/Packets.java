@@ -2,7 +2,6 @@ package dev.mqttdq.mqtt.connection;
 
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Secret;
-import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.ConnectionOptions;
@@ -113,19 +112,14 @@ public final class Packets {
         };
     }
 
-    /** Includes the properties if the peer uses MQTT 5. */
-    public static MqttPublishMessage publish(OutboundPublish publish, int packetId, boolean v5) {
-        return publish(publish, packetId, v5, false, null);
-    }
-
-    /** With its MQTT 5 properties, which the encoder omits for an older client. */
+    /** With its MQTT 5 properties, which the encoder omits for an older peer. */
     public static MqttPublishMessage delivery(OutboundPublish publish, int packetId, boolean duplicate) {
-        return publish(publish, packetId, true, duplicate, null);
+        return publish(publish, packetId, duplicate, null);
     }
 
     static MqttPublishMessage publish(
-            OutboundPublish publish, int packetId, boolean v5, boolean duplicate, TopicAliases.@Nullable Alias alias) {
-        MqttProperties properties = PublishProperties.encode(v5 ? publish.properties() : MessageProperties.NONE);
+            OutboundPublish publish, int packetId, boolean duplicate, TopicAliases.@Nullable Alias alias) {
+        MqttProperties properties = PublishProperties.encode(publish.properties());
         if (alias != null) {
             properties.add(new IntegerProperty(MqttProperties.TOPIC_ALIAS, alias.number()));
         }
@@ -163,14 +157,6 @@ public final class Packets {
                 .messageId(packetId)
                 .properties(properties)
                 .addSubscription(filter, option)
-                .build();
-    }
-
-    /** At QoS 0 and without No Local, so that the client receives its own messages. */
-    static MqttMessage subscribeToOwn(int packetId, String topic) {
-        return MqttMessageBuilders.subscribe()
-                .messageId(packetId)
-                .addSubscription(MqttQoS.AT_MOST_ONCE, topic)
                 .build();
     }
 

@@ -90,7 +90,9 @@ public final class PublishWindow {
         if (sender.waiting.isEmpty()) {
             turns.add(sender);
         }
-        sender.waiting.add(new Entry(sender, publish, exchange, alone, result));
+        // Measuring a packet takes time, and most brokers have no byte limits.
+        long bytes = bytesPerSecond > 0 || maxUnacknowledgedBytes < Long.MAX_VALUE ? publish.packetSize() : 0;
+        sender.waiting.add(new Entry(sender, publish, exchange, bytes, alone, result));
         pump();
     }
 
@@ -143,9 +145,13 @@ public final class PublishWindow {
             if (!sender.waiting.isEmpty()) {
                 turns.add(sender);
             }
-            next.count(1);
+            count(next, 1);
             exclusive = next.alone;
-            outbound.publish(next.publish, next.exchange, next);
+            outbound.publish(next.publish, next.exchange, failure -> {
+                count(next, -1);
+                next.result.accept(failure);
+                pump();
+            });
             if (next.alone) {
                 outbound.confirmQos0();
             }
@@ -183,43 +189,20 @@ public final class PublishWindow {
         return wait == 0;
     }
 
-    private final class Entry implements Consumer<@Nullable RemoteException> {
-
-        private final Sender sender;
-        private final OutboundPublish publish;
-        private final PublishExchange exchange;
-        private final long bytes;
-        private final boolean alone;
-        private final Consumer<@Nullable RemoteException> result;
-
-        Entry(
-                Sender sender,
-                OutboundPublish publish,
-                PublishExchange exchange,
-                boolean alone,
-                Consumer<@Nullable RemoteException> result) {
-            this.sender = sender;
-            this.publish = publish;
-            this.exchange = exchange;
-            // Measuring a packet takes time, and most brokers have no byte limits.
-            bytes = bytesPerSecond > 0 || maxUnacknowledgedBytes < Long.MAX_VALUE ? publish.packetSize() : 0;
-            this.alone = alone;
-            this.result = result;
-        }
-
-        void count(int change) {
-            inflight += change;
-            sender.inflight += change;
-            unacknowledged += publish.qos() == Qos.AT_MOST_ONCE ? 0 : change;
-            unacknowledgedBytes += publish.qos() == Qos.AT_MOST_ONCE ? 0 : change * bytes;
-            qos2 += publish.qos() == Qos.EXACTLY_ONCE ? change : 0;
-        }
-
-        @Override
-        public void accept(@Nullable RemoteException failure) {
-            count(-1);
-            result.accept(failure);
-            pump();
-        }
+    private void count(Entry entry, int change) {
+        Qos qos = entry.publish.qos();
+        inflight += change;
+        entry.sender.inflight += change;
+        unacknowledged += qos == Qos.AT_MOST_ONCE ? 0 : change;
+        unacknowledgedBytes += qos == Qos.AT_MOST_ONCE ? 0 : change * entry.bytes;
+        qos2 += qos == Qos.EXACTLY_ONCE ? change : 0;
     }
+
+    private record Entry(
+            Sender sender,
+            OutboundPublish publish,
+            PublishExchange exchange,
+            long bytes,
+            boolean alone,
+            Consumer<@Nullable RemoteException> result) {}
 }

@@ -3,10 +3,7 @@ package dev.mqttdq.mqtt.shared;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionSettings;
-import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.mqtt.connection.BrokerConnection;
-import dev.mqttdq.mqtt.connection.ServerVersions;
-import dev.mqttdq.mqtt.connection.TargetResolver;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
@@ -33,9 +30,7 @@ public final class SharedConnection {
     /** Status messages that are only being reconfigured register their will again within this time. */
     private static final long WILL_REMOVAL_SECONDS = 5;
 
-    private final Platform platform;
-    private final TargetResolver resolver;
-    private final ServerVersions versions;
+    private final BrokerConnection.Services services;
     private final EventLoop thread;
     private final Set<ConnectionUser> users = new LinkedHashSet<>();
     private final List<Runnable> bystanders = new ArrayList<>();
@@ -48,10 +43,8 @@ public final class SharedConnection {
     private @Nullable Will will;
     private volatile @Nullable Attempt attempt;
 
-    public SharedConnection(Platform platform, TargetResolver resolver, ServerVersions versions, EventLoop thread) {
-        this.platform = platform;
-        this.resolver = resolver;
-        this.versions = versions;
+    public SharedConnection(BrokerConnection.Services services, EventLoop thread) {
+        this.services = services;
         this.thread = thread;
     }
 
@@ -192,8 +185,7 @@ public final class SharedConnection {
                     !settings.sessionExpiry().isZero(),
                     thread,
                     () -> reconnect("so that the broker redelivers unacknowledged messages"));
-            connection = new BrokerConnection(
-                    settings, platform, resolver, versions, thread, session.budget(), this, session);
+            connection = new BrokerConnection(settings, services, thread, session.budget(), this, session);
         }
 
         @Override

@@ -37,9 +37,11 @@ public final class SharedPublisher extends ConnectionUser implements PublishingC
     @Override
     void connected(BrokerConnection accepted, SharedSession session, Connack connack) {
         connection = accepted;
+        // The session is not this publisher's own, so it has nothing to resume there.
+        Connack limits = connack.withoutSession();
         // A persistent session may still hold packet IDs, and the broker would discard a new QoS 2 message that reuses
         // one.
-        listener.connected(this, session.isPersistent() ? connack.withoutQos2() : connack);
+        listener.connected(this, session.isPersistent() ? limits.withoutQos2() : limits);
     }
 
     @Override

@@ -14,11 +14,11 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -42,10 +42,10 @@ public final class TlsClient {
     private final TlsMaterial material;
     /** What each server presented in its last handshake, and the CA that signed it. */
     private final Map<ServerAddress, List<CertificateExpiry>> presented = new ConcurrentHashMap<>();
-    /** By server and client ID, oldest first. Guarded by this. */
-    private final Map<String, Integer> slots = new LinkedHashMap<>();
+    /** By server and client ID. */
+    private final Map<String, Integer> slots = new ConcurrentHashMap<>();
 
-    private int lastSlot;
+    private final AtomicInteger lastSlot = new AtomicInteger();
 
     private final TrialHandshake trial = new TrialHandshake();
 
@@ -116,31 +116,12 @@ public final class TlsClient {
     /** Secures one connection. */
     public Handler handler(BrokerSettings broker, String clientId) {
         String key = broker.broker().host() + ":" + broker.broker().port() + " " + clientId;
-        int slot = slot(key);
+        Integer known = slots.get(key);
+        int slot = known != null ? known : lastSlot.updateAndGet(last -> last % Integer.MAX_VALUE + 1);
         SSLEngine engine = material.context().createSSLEngine(broker.broker().host(), slot);
         engine.setUseClientMode(true);
         engine.setSSLParameters(parameters(engine.getSSLParameters(), broker));
         return new Handler(engine, broker, key, slot);
-    }
-
-    private synchronized int slot(String key) {
-        Integer known = slots.get(key);
-        if (known != null) {
-            return known;
-        }
-        lastSlot = lastSlot % Integer.MAX_VALUE + 1;
-        return lastSlot;
-    }
-
-    private synchronized void forget(String key) {
-        slots.remove(key);
-    }
-
-    private synchronized void remember(String key, int slot) {
-        slots.put(key, slot);
-        if (slots.size() > MAX_SESSIONS) {
-            slots.remove(slots.keySet().iterator().next());
-        }
     }
 
     /** Offers a session only once unless {@link #keepSession} is called, so that a server that cannot resume gets a full handshake. */
@@ -161,7 +142,7 @@ public final class TlsClient {
 
         @Override
         public void channelActive(ChannelHandlerContext ctx) throws Exception {
-            forget(key);
+            slots.remove(key);
             super.channelActive(ctx);
         }
 
@@ -175,7 +156,10 @@ public final class TlsClient {
 
         /** The broker has accepted the connection, so the next one may resume its session. */
         public void keepSession() {
-            remember(key, slot);
+            if (slots.size() >= MAX_SESSIONS) {
+                slots.keySet().stream().findAny().ifPresent(slots::remove);
+            }
+            slots.put(key, slot);
             trial.passed();
         }
     }

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OutboundHandlerTest {
 
     private final EmbeddedChannel channel = new EmbeddedChannel();
-    private final OutboundHandler outbound = new OutboundHandler(channel, false, 1_000);
+    private final OutboundHandler outbound = new OutboundHandler(channel, 1_000);
     private final Deque<Integer> unsubscribes = new ArrayDeque<>();
     private final List<String> confirmed = new ArrayList<>();
 
@@ -87,7 +87,7 @@ class OutboundHandlerTest {
             channel.runPendingTasks();
         }
         acknowledgeUnsubscribes();
-        assertThat(outbound.ignoresPings()).isTrue();
+        assertThat(outbound.confirmer.ignoresPings()).isTrue();
         publishQos0("second");
         outbound.ping();
 

@@ -34,7 +34,7 @@ class PublishWindowTest {
 
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final EmbeddedChannel broker = new EmbeddedChannel(new MqttDecoder(1 << 20));
-    private final OutboundHandler outbound = new OutboundHandler(channel, false, 2_000);
+    private final OutboundHandler outbound = new OutboundHandler(channel, 2_000);
     private final Deque<MqttMessage> unanswered = new ArrayDeque<>();
     private final List<String> sent = new ArrayList<>();
     private final List<String> succeeded = new ArrayList<>();
