@@ -353,6 +353,20 @@ class BatchScenariosTest {
         assertThat(site.bridge().losses().deadLetters()).isOne();
     }
 
+    /** The message alone exceeds its partition's share of the memory, or of the queue. */
+    @ParameterizedTest
+    @ValueSource(strings = {"buffer_pool_size = 16", "queue.max_total_bytes = 8MB"})
+    @Tag("slow")
+    void aLargeMessageWithoutAReceiptTimesOutOnAnOtherwiseIdleLink(String setting) {
+        Node hub = network.start("hub", RECEIVER, "remotes.cloud.max_packet_size = 1MB");
+        Node site = sender("site", "hang_up_timeout_s = 20, " + setting);
+        burst(site, "d/1", 1, 1_100_000);
+        burst(site, "d/1", 3, 8);
+
+        network.runUntil(ofMinutes(4), () -> hub.bridge().counts().publish() == 3);
+        assertThat(site.bridge().losses().deadLetters()).isOne();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aMissingOrFullReceiverCausesNoDeadLetter(boolean missing) {

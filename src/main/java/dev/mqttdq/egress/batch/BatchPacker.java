@@ -135,9 +135,13 @@ final class BatchPacker {
             if (parked.test(cursor) || (unconfirmed != null && unconfirmed.isWaiting(now))) {
                 continue;
             }
-            if (cursor.collect(
-                    Math.min(weightOf(settings.get().batch().maxBytes()), maxHeld - cursor.unsettledWeight()),
-                    message -> outcomes.published(cursor.feed, message, 1, now))) {
+            long room = Math.min(weightOf(settings.get().batch().maxBytes()), maxHeld - cursor.unsettledWeight());
+            if (cursor.needsFollower()) {
+                // Only a later batch can show that the receiver skips this message, which may use up both bounds alone.
+                room = Math.max(1, room);
+                cursor.feed.readNext();
+            }
+            if (cursor.collect(room, message -> outcomes.published(cursor.feed, message, 1, now))) {
                 collectedAt = now;
             }
             cursor.feed.recordPublished();

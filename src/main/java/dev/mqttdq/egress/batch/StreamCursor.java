@@ -147,6 +147,11 @@ final class StreamCursor {
         return unconfirmed() != null && unsettledSections == 0;
     }
 
+    /** Whether only the {@link #unconfirmed} message is in flight, and no message is ready to follow it. */
+    boolean needsFollower() {
+        return unconfirmed != null && unsettledSections == 1 && waiting.isEmpty();
+    }
+
     @Nullable
     String stream() {
         return stream;

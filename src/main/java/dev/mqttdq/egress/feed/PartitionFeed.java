@@ -112,7 +112,15 @@ public final class PartitionFeed {
         if (parked.needsRecall() && !recalling) {
             beginRecall();
         }
-        long room = memory.available();
+        poll(batch, memory.available());
+    }
+
+    /** Reads one message beyond the memory bound, unless one is ready. Settle or rewind before the next such call. */
+    public void readNext() {
+        poll(1, 1);
+    }
+
+    private void poll(int batch, long room) {
         if (polling || recalling || room <= 0 || readAhead.size() >= batch || isFull()) {
             return;
         }
