@@ -204,4 +204,25 @@ class HangUpPolicyTest {
         assertThat(retryAfter(9, "one")).isNull();
         assertThat(retryAfter(1, "one")).isEqualTo("a");
     }
+
+    @Test
+    void formerPartitionsLoseOneMessagePerTimeoutWithoutAnyAcknowledgement() {
+        policy.setDrainsFormerPartitions(true);
+        List.of("a", "b").forEach(this::hangUp);
+        now += 300 * SECOND;
+        assertThat(hangUp("a")).isEqualTo(Kind.POISON);
+
+        now += 299 * SECOND;
+        assertThat(hangUp("b")).isNotEqualTo(Kind.POISON);
+        now += SECOND;
+        assertThat(hangUp("b")).isEqualTo(Kind.POISON);
+    }
+
+    @Test
+    void retriesSlowDownWhileNothingIsAccepted() {
+        IntStream.range(0, 200).forEach(attempt -> hangUp("t" + attempt % 199));
+
+        assertThat(retryAfter(19, "one")).isNull();
+        assertThat(retryAfter(1, "one")).isNotNull();
+    }
 }

@@ -282,4 +282,11 @@ class PublishWindowTest {
         assertThat(sent).containsExactly("in flight", "other");
         assertThat(window.isRateLimited()).isFalse();
     }
+
+    @Test
+    void aRequestOnAnIdleConnectionIsSentAtOnce() {
+        window(65_535, 0).request(() -> sent.add("request"));
+
+        assertThat(sent).containsExactly("request");
+    }
 }

@@ -778,4 +778,33 @@ class DispatcherTest {
         queue.loop.run();
         assertThat(next.received).hasSize(WINDOW);
     }
+
+    @Test
+    void readsAgainOnceTheMaximumOfDelayedMessagesIsDue() {
+        queue.publish(Dispatcher.MOST_HELD + 100);
+        Client client = queue.client("a");
+        for (int i = 0; i < client.received.size(); i++) {
+            client.received.get(i).answer().accept(false);
+            queue.loop.run();
+        }
+        int rejected = client.received.size();
+        assertThat(rejected).isBetween(Dispatcher.MOST_HELD, Dispatcher.MOST_HELD + WINDOW);
+
+        queue.pass(DispatchFixture.INTERVAL);
+
+        assertThat(client.received).hasSize(rejected + WINDOW);
+    }
+
+    @Test
+    void aMessageThatEndsItsOnlyConsumerEachTimeReachesMaxDeliveries() {
+        queue.reconfigure(DispatchStrategy.ROUND_ROBIN, WINDOW, 4);
+        queue.publish(1);
+        for (int attempt = 0; attempt < 4; attempt++) {
+            Client client = queue.client("a");
+            queue.pass(Duration.ofMinutes(1));
+            client.end();
+        }
+
+        assertThat(queue.deadLetters).hasSize(1);
+    }
 }

@@ -21,5 +21,8 @@ class PendingSettlementsTest {
         assertThat(counters.publish()).isEqualTo(4);
         assertThat(List.of(pending.dispatched(), pending.buffered())).containsOnly(1L);
         assertThat(pending.isEmpty()).isFalse();
+
+        pending.recorded(pending.copy(), counters);
+        assertThat(counters.publish()).isEqualTo(6);
     }
 }
