@@ -424,7 +424,13 @@ final class Ledger {
             return;
         }
         reach.checked(Invariant.NO_LOSS);
-        if (!delivered && message.excuse == null) {
+        // Without a receipt, a newer value may replace one that the receiver has only begun to write.
+        boolean mayBeReplaced = route.batched()
+                && route.receipts()
+                && route.keepsLatest()
+                && message.receptions == 0
+                && newestStored.getOrDefault(message.topic, message).id > message.id;
+        if ((!delivered || mayBeReplaced) && message.excuse == null) {
             requireCauseOfDrop(message, route, log);
         }
     }
