@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * socket - KeepAliveHandler - [proxy] - [TLS] - [WebSocket] - MqttFrameDecoder - Netty codec
- *        - ConnectHandler -  [TokenRenewal] - OutboundHandler - InboundHandler
+ *        - ConnectHandler - [TokenRenewal] - OutboundHandler - InboundHandler
  * </pre>
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is reported.
