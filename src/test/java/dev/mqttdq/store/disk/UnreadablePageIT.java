@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.store.disk.segment.LiveBytes;
 import dev.mqttdq.testkit.BridgeStats;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Programs;
@@ -132,10 +133,16 @@ class UnreadablePageIT {
         throw new AssertionError("message " + message + " is in none of " + files);
     }
 
-    private static int position(Path file, int message) throws IOException {
+    private int position(Path file, int message) throws IOException {
         Matcher payload =
                 Pattern.compile("(?<!\\d)" + message + " \\.{100}").matcher(Files.readString(file, ISO_8859_1));
-        return payload.find() ? payload.start() : -1;
+        boolean isSegment = file.toString().endsWith(".seg");
+        while (payload.find()) {
+            if (!isSegment || LiveBytes.contain(file, payload.start(), directory.resolve("scratch"))) {
+                return payload.start();
+            }
+        }
+        return -1;
     }
 
     private void assertTheRestArrives(ServiceProcess.Builder builder, int stored, long unreadable, long maxLost) {
