@@ -216,9 +216,11 @@ class PackagesIT {
 
         run(0, "touch /etc/mqtt-dq/bridges.conf.1.bak; dpkg --purge mqtt-dq; test ! -e /etc/mqtt-dq");
         run(0, "test ! -L " + enabled);
+        String copyOfConfiguration = "/var/lib/mqtt-dq/last-good-file.json\n";
+        assertThat(data).contains(copyOfConfiguration);
         assertThat(run(0, "find /var/lib/mqtt-dq -type f -user mqtt-dq | sort"))
                 .isNotEmpty()
-                .isEqualTo(data);
+                .isEqualTo(data.replace(copyOfConfiguration, ""));
     }
 
     @Test
