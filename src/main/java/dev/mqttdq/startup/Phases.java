@@ -1,0 +1,58 @@
+package dev.mqttdq.startup;
+
+import org.springframework.context.SmartLifecycle;
+import org.springframework.core.Ordered;
+
+/**
+ * The start and stop order, which is the same for the disk engine, a cluster and Kafka. The phases start from top to
+ * bottom. A shutdown first runs the steps of {@link Shutdown}, and then stops the phases from bottom to top.
+ */
+public final class Phases {
+
+    /** Spring Integration's channels accept messages. */
+    public static final int CHANNELS = Integer.MIN_VALUE;
+
+    /** Stores the node name before a connection uses it. The engine has accepted the data directory by now. */
+    public static final int SITE = CHANNELS + 1;
+
+    /**
+     * A shared connection needs its will before it opens. Spring stops this bean just before the bridges, because it
+     * depends on them. The value is above the phases of Spring Integration's endpoints.
+     */
+    public static final int STATUS_MESSAGES = SmartLifecycle.DEFAULT_PHASE - 4096;
+
+    public static final int BRIDGES = STATUS_MESSAGES + 1;
+    public static final int QUEUES = BRIDGES + 1;
+    public static final int LISTENER = QUEUES + 1;
+
+    // Spring Boot's web servers start here.
+
+    /**
+     * Configuration polling, and every bean that declares no phase, such as the canary and the fleet monitor. The Kafka
+     * engine takes its slots after this phase.
+     */
+    public static final int BACKGROUND = SmartLifecycle.DEFAULT_PHASE;
+
+    private Phases() {}
+
+    /**
+     * The order of the listeners of {@code ContextClosedEvent}. These steps cannot be phases, because libraries close
+     * their clients and executors on the same event, before any phase stops.
+     */
+    public static final class Shutdown {
+
+        /** The listener stores the wills while every bridge and queue still accepts messages. */
+        public static final int PUBLISHERS = Ordered.HIGHEST_PRECEDENCE;
+
+        /** A replica that a scale-down removes drains. The Kafka engine hands over its slots. */
+        public static final int DRAIN = PUBLISHERS + 1;
+
+        /** The queues stop dispatching, and wait for the acknowledgements of their messages in flight. */
+        public static final int DISPATCH = DRAIN + 1;
+
+        /** The listener closes, so that a slow HTTP request does not delay the failover of its consumers. */
+        public static final int CONSUMERS = DISPATCH + 1;
+
+        private Shutdown() {}
+    }
+}

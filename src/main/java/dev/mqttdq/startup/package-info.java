@@ -1,0 +1,5 @@
+/** The order in which the parts of the service start and stop. */
+@NullMarked
+package dev.mqttdq.startup;
+
+import org.jspecify.annotations.NullMarked;
