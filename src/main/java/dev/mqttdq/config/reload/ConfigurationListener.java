@@ -9,6 +9,22 @@ import java.util.List;
 public interface ConfigurationListener {
 
     /**
+     * Acquires the resources that a valid candidate needs, such as a new port, without disturbing the active ones.
+     * Called on the thread of {@link ConfigurationService}, and may block briefly.
+     *
+     * @return the problems, each of which rejects the candidate
+     */
+    default List<Problem> reserve(Configuration active, Configuration candidate) {
+        return List.of();
+    }
+
+    /**
+     * Frees the resources of {@link #reserve} that {@link #configurationChanged} has not taken over. Follows every
+     * reservation on the same thread, whether the candidate was applied, rejected or only previewed.
+     */
+    default void release() {}
+
+    /**
      * Called on the thread of {@link ConfigurationService} once a new configuration is active. The reload completes after the call
      * returns. Not called if nothing changed.
      */
