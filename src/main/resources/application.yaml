@@ -92,6 +92,9 @@ logging:
     # Keeps the startup log to the few lines that an operator needs.
     org.springframework: warn
     org.apache: warn
+    # These quote the bytes of an invalid request, such as a CONNECT at the wrong port, so they do not follow org.apache.
+    org.apache.coyote.http11: warn
+    org.apache.tomcat.util.http: warn
     # The clients log every retry. The engine reports each lasting failure once, with its remedy.
     org.apache.kafka: "off"
     # Spring Integration logs each adapter's start under these names.

@@ -1,12 +1,12 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.listener.publish.Publication.Outcome;
+import dev.mqttdq.listener.transport.ClientErrors;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.response.ListenerView;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.netty.handler.codec.DecoderException;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.EnumMap;
@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -145,14 +146,15 @@ final class ListenerReports {
 
     /** Reports the failed connection of the client with this name or address, and distinguishes client errors from internal ones. */
     void failed(Object client, Throwable failure) {
-        if (failure instanceof DecoderException) {
-            // Input that is not TLS, or a failed handshake.
-            Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-            violation(client, String.valueOf(cause.getMessage()));
+        Optional<String> clientError = ClientErrors.describe(failure);
+        if (clientError.isPresent()) {
+            violation(client, clientError.get());
         } else if (!(failure instanceof IOException)) {
             repeated("bug")
                     .warn(suppressed -> log.error(
-                            "Queue listener: unexpected connection failure; please report this bug", failure));
+                            "Queue listener: unexpected failure of the connection of {}; please report this bug",
+                            Printable.of(client.toString()),
+                            ClientErrors.withoutMessage(failure)));
         }
         // Anything else is a connection reset, which is not worth logging.
     }

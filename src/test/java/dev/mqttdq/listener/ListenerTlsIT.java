@@ -82,13 +82,16 @@ class ListenerTlsIT {
     }
 
     @Test
-    void closesNonTlsConnections() {
+    void closesNonTlsConnectionsWithoutLoggingThePassword() {
         fixture.bundles.registerBundle("queues", bundle(authority.issue("localhost")));
         fixture.start();
-        try (WireClient client = WireClient.open(port)) {
-            client.sendHex("10 0d 00 04 4d 51 54 54 04 02 00 3c 00 01 78");
+        try (ListenerLog log = ListenerLog.started();
+                WireClient client = WireClient.open(port)) {
+            client.sendHex("10 18 00 04 4d 51 54 54 04 c2 00 3c 00 01 78 00 01 75 00 06 73 33 63 72 65 74");
 
             client.awaitClose();
+            await().until(() -> log.text().contains("closed the connection"));
+            assertThat(log.text()).doesNotContain("733363726574", "s3cret").contains("does not use TLS");
         }
         fixture.awaitConnections(0);
     }

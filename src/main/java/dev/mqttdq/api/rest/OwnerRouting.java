@@ -1,5 +1,6 @@
 package dev.mqttdq.api.rest;
 
+import dev.mqttdq.cluster.view.PeerException;
 import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Request;
 import jakarta.servlet.http.HttpServletRequest;
@@ -9,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
 import org.springframework.web.servlet.HandlerInterceptor;
@@ -82,6 +82,6 @@ abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
     }
 
     static String reason(CompletionException failure) {
-        return String.valueOf(NestedExceptionUtils.getMostSpecificCause(failure).getMessage());
+        return PeerException.deepest(failure);
     }
 }

@@ -3,6 +3,7 @@ package dev.mqttdq.cluster.kubernetes;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.NodeView;
 import dev.mqttdq.cluster.view.PeerClient;
+import dev.mqttdq.cluster.view.PeerException;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.reload.KubernetesEvents;
 import dev.mqttdq.config.settings.ClusterSettings;
@@ -77,7 +78,7 @@ abstract class Replica implements AutoCloseable {
                 .ask(peer, context.cluster().timeout())
                 .thenApply(Optional::of)
                 .exceptionally(failure -> {
-                    log.debug("Peer {} did not return its state", peer, failure);
+                    log.debug("Peer {} did not return its state: {}", peer, PeerException.deepest(failure));
                     return Optional.empty();
                 });
     }

@@ -76,7 +76,10 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
     /** Completes with null if the peer does not respond. */
     CompletableFuture<@Nullable QueueNode> stateOf(ServerAddress peer, Duration timeout) {
         return client.queues(peer, timeout).exceptionally(failure -> {
-            log.debug("Peer {} does not respond; the status lists it as failed", peer, failure);
+            log.debug(
+                    "Peer {} does not respond; the status lists it as failed: {}",
+                    peer,
+                    PeerException.deepest(failure));
             return null;
         });
     }

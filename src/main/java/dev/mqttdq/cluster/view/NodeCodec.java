@@ -80,7 +80,7 @@ public final class NodeCodec {
         } catch (InvalidNullException e) {
             throw new PeerException("answered a view with something missing");
         } catch (JacksonException e) {
-            throw new PeerException("returned an unreadable response: " + e.getOriginalMessage());
+            throw new PeerException("returned an unreadable response: " + PeerException.deepest(e));
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.mqttdq.cluster.view;
 
+import dev.mqttdq.mqtt.transport.Causes;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.nio.channels.UnresolvedAddressException;
@@ -53,8 +54,6 @@ public final class PeerException extends RuntimeException {
 
     /** Describes the root cause of a failure. */
     public static String deepest(Throwable failure) {
-        Throwable last = NestedExceptionUtils.getMostSpecificCause(failure);
-        String message = last.getMessage();
-        return message == null || message.isBlank() ? last.getClass().getSimpleName() : message;
+        return Causes.withoutInput(NestedExceptionUtils.getMostSpecificCause(failure));
     }
 }

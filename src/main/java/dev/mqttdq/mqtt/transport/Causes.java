@@ -4,11 +4,16 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.websocketx.WebSocketClientHandshakeException;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.io.EOFException;
+import java.net.ProtocolException;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
@@ -24,6 +29,11 @@ public final class Causes {
     private static final String NOT_TLS =
             "the response is not TLS; check the port and ssl.enable, and whether the network has a captive portal";
     private static final String HTTP_IN_HEX = "485454502f";
+    private static final List<String> PARSERS = List.of(
+            "io.netty.handler.codec.mqtt.MqttDecoder",
+            "io.netty.handler.codec.http.HttpObjectDecoder",
+            "tools.jackson.");
+    private static final Pattern QUOTATION = Pattern.compile("[:=\"'(\\[\\n]");
 
     private Causes() {}
 
@@ -57,7 +67,19 @@ public final class Causes {
         if (cause instanceof WebSocketClientHandshakeException refusal && isPortal(refusal.response())) {
             return message + "; a captive portal may be intercepting the connection, or the WebSocket path is wrong";
         }
-        return message == null || message.isBlank() ? cause.getClass().getSimpleName() : message;
+        return withoutInput(cause);
+    }
+
+    /** The message of one exception. That of a parser is cut before it quotes its input, which may hold secrets. */
+    public static String withoutInput(Throwable failure) {
+        String message = Objects.requireNonNullElse(failure.getMessage(), "");
+        boolean isFromParser = failure instanceof ProtocolException
+                || Stream.of(failure.getStackTrace())
+                        .anyMatch(frame -> PARSERS.stream().anyMatch(frame.getClassName()::startsWith));
+        if (isFromParser) {
+            message = QUOTATION.split(message, 2)[0].strip();
+        }
+        return message.isBlank() ? failure.getClass().getSimpleName() : message;
     }
 
     /** A login page, a redirect to one, or 511 Network Authentication Required. */

@@ -3,13 +3,24 @@ package dev.mqttdq.mqtt.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpResponseDecoder;
+import io.netty.handler.codec.mqtt.MqttDecoder;
+import io.netty.handler.codec.mqtt.MqttMessage;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.ProtocolException;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateNotYetValidException;
+import java.util.List;
 import javax.net.ssl.SNIHostName;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.json.JsonMapper;
 
 class CausesTest {
 
@@ -46,5 +57,25 @@ class CausesTest {
     void namesTheRemedyForAnUnderscore() {
         assertThat(Causes.deepest(catchThrowable(() -> new SNIHostName("cloud_broker"))))
                 .contains("set ssl.sni");
+    }
+
+    @Test
+    void omitsTheInputThatAParserQuotes() {
+        MqttMessage publish = (MqttMessage) decoded(new MqttDecoder(), "0\11\0\7s3cret#");
+        HttpObject response = (HttpObject) decoded(new HttpResponseDecoder(), "s3cret 200 OK\r\n\r\n");
+
+        assertThat(List.of(
+                        publish.decoderResult().cause(),
+                        response.decoderResult().cause(),
+                        catchThrowable(() -> JsonMapper.shared().readTree("s3cret")),
+                        new ProtocolException("Invalid status line: \"s3cret\"")))
+                .map(Causes::deepest)
+                .allSatisfy(text -> assertThat(text).isNotBlank().doesNotContainIgnoringCase("s3cret"));
+    }
+
+    private static Object decoded(ChannelHandler decoder, String input) {
+        EmbeddedChannel channel = new EmbeddedChannel(decoder);
+        channel.writeInbound(Unpooled.copiedBuffer(input, StandardCharsets.US_ASCII));
+        return channel.readInbound();
     }
 }
