@@ -16,6 +16,8 @@ import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import dev.mqttdq.response.ListenerView;
+import dev.mqttdq.startup.DataPath;
+import dev.mqttdq.startup.Phases;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
@@ -50,7 +52,6 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
-import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
 /**
@@ -63,10 +64,7 @@ import org.springframework.core.annotation.Order;
  * <p>Threads: {@code queue-listener} opens and closes the port; {@code queue-listener-io} owns all connections and sessions; {@code
  * queue-listener-login-<i>} check passwords. Thread-safe.
  */
-public final class QueueListener implements SmartLifecycle, AutoCloseable {
-
-    /** Stops after the queues have quiesced and before they close, so that the last acknowledgements are processed. */
-    static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 100;
+public final class QueueListener implements SmartLifecycle, DataPath, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(QueueListener.class);
     private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
@@ -287,6 +285,8 @@ public final class QueueListener implements SmartLifecycle, AutoCloseable {
     }
 
     @Override
+    @EventListener(ContextClosedEvent.class)
+    @Order(Phases.Shutdown.CONSUMERS)
     public void stop() {
         EventLoop running = loop;
         loop = null;
@@ -307,7 +307,7 @@ public final class QueueListener implements SmartLifecycle, AutoCloseable {
 
     /** Runs before any bridge or queue stops, so that they can still store the wills. */
     @EventListener(ContextClosedEvent.class)
-    @Order(Ordered.HIGHEST_PRECEDENCE)
+    @Order(Phases.Shutdown.PUBLISHERS)
     void storeWills() throws InterruptedException {
         if (isRunning()) {
             io.executeAndWait(() -> context.sessions().all().forEach(Session::storeWill), STORE_GRACE);
@@ -356,6 +356,6 @@ public final class QueueListener implements SmartLifecycle, AutoCloseable {
 
     @Override
     public int getPhase() {
-        return PHASE;
+        return Phases.LISTENER;
     }
 }

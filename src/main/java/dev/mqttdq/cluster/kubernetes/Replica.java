@@ -10,6 +10,7 @@ import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.startup.DataPath;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +22,7 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 
 /** This pod's role in scaling: {@link FirstReplica} or {@link AdditionalReplica}. Polls its peers on the thread {@code replica}. */
-abstract class Replica implements AutoCloseable {
+abstract class Replica implements DataPath, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Replica.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
