@@ -251,6 +251,7 @@ public final class ServiceProcess implements AutoCloseable {
 
         private Supplier<List<String>> command = ServiceCommand::current;
         private List<String> program = List.of();
+        private List<String> wrapper = List.of();
         private boolean inside;
 
         private Builder(String name, Path dataDir) {
@@ -337,6 +338,15 @@ public final class ServiceProcess implements AutoCloseable {
             return this;
         }
 
+        /** Runs under this host name, in a namespace of its own. That needs root. */
+        public Builder hostName(String host) throws IOException, InterruptedException {
+            Programs.require("unshare");
+            Programs.assumeInstalled(Programs.succeeds("unshare", "--uts", "true"), "unshare with root privileges");
+            wrapper = List.of("unshare", "--uts", "sh", "-c", "hostname $0 && exec \"$@\"", host);
+            Path hosts = Files.writeString(dataDir.resolveSibling(name + "-hosts"), "127.0.0.1 localhost " + host);
+            return jvmOption("-Djdk.net.hosts.file=" + hosts);
+        }
+
         Builder command(List<String> arguments) {
             command = () -> arguments;
             return this;
@@ -367,6 +377,7 @@ public final class ServiceProcess implements AutoCloseable {
                 line.addAll(command.get());
             }
             line.addAll(arguments);
+            line.addAll(0, wrapper);
             try {
                 ProcessBuilder builder = new ProcessBuilder(line)
                         .redirectErrorStream(true)

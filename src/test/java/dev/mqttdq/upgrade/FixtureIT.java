@@ -55,6 +55,10 @@ class FixtureIT {
         return archives(ReleaseRecorder.GAP_AND_LIMIT);
     }
 
+    static List<String> unnamedContainer() throws IOException {
+        return archives(ReleaseRecorder.UNNAMED_CONTAINER);
+    }
+
     private static List<String> archives(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString())
@@ -178,6 +182,18 @@ class FixtureIT {
     void theGapInKeptMessagesAndTheConnectionLimitSurvive(String fixture, @TempDir Path directory) throws IOException {
         Path data = restore(ReleaseRecorder.GAP_AND_LIMIT.resolve(fixture), directory);
         try (GapAndLimit state = new GapAndLimit("gap-" + fixture, data)) {
+            state.startAndVerify();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("unnamedContainer")
+    @Tag("slow")
+    @RequiresPrograms("mosquitto")
+    void anUnnamedContainerKeepsItsNameItsQueuesAndItsLastGoodFile(String fixture, @TempDir Path directory)
+            throws IOException, InterruptedException {
+        Path data = restore(ReleaseRecorder.UNNAMED_CONTAINER.resolve(fixture), directory);
+        try (UnnamedContainer state = new UnnamedContainer("container-" + fixture, data)) {
             state.startAndVerify();
         }
     }

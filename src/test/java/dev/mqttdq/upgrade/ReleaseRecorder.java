@@ -40,6 +40,7 @@ class ReleaseRecorder {
     static final Path SITE_AND_FLEET = DIRECTORY.resolve("site-and-fleet");
 
     static final Path GAP_AND_LIMIT = DIRECTORY.resolve("gap-and-limit");
+    static final Path UNNAMED_CONTAINER = DIRECTORY.resolve("unnamed-container");
 
     private static final Set<String> RELEASES_BEFORE_FORMAT_4 = Set.of("9966f4f", "a2d9aea", "423ecbbd");
     private static final Set<String> RELEASES_WITH_ONE_USAGE_TEXT = Set.of("9966f4f", "a2d9aea");
@@ -126,6 +127,20 @@ class ReleaseRecorder {
             old.terminate();
         }
         zip(data, Files.createDirectories(GAP_AND_LIMIT).resolve(release + ".zip"));
+    }
+
+    @Test
+    void unnamedContainer(@TempDir Path directory) throws IOException, InterruptedException {
+        assumeFalse(
+                released && Releases.ALL.indexOf(release) < Releases.ALL.indexOf("c08f05df"),
+                "earlier releases have no such data");
+        Path data = directory.resolve("data");
+        try (UnnamedContainer state = new UnnamedContainer("record-container", data);
+                ServiceProcess old = start(state.service)) {
+            state.fill(old);
+            old.terminate();
+        }
+        zip(data, Files.createDirectories(UNNAMED_CONTAINER).resolve(release + ".zip"));
     }
 
     private ServiceProcess start(ServiceProcess.Builder service) {
