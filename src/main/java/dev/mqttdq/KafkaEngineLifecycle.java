@@ -5,6 +5,7 @@ import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.startup.Phases;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.engine.Ownership;
 import dev.mqttdq.store.kafka.KafkaEngine;
@@ -22,7 +23,7 @@ import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.SmartApplicationListener;
 import org.springframework.core.env.Environment;
 
-/** Takes slots only while the whole service runs: it joins last, and hands them over before anything else stops. */
+/** Takes slots only while the whole service runs: it joins last, and hands them over before any phase stops. */
 final class KafkaEngineLifecycle implements SmartApplicationListener {
     private final KafkaEngine engine;
     private final ConfigurableApplicationContext context;
@@ -79,6 +80,6 @@ final class KafkaEngineLifecycle implements SmartApplicationListener {
 
     @Override
     public int getOrder() {
-        return HIGHEST_PRECEDENCE;
+        return Phases.Shutdown.DRAIN;
     }
 }

@@ -5,11 +5,14 @@ import dev.mqttdq.config.reload.ConfigMapStartup;
 import dev.mqttdq.config.source.SecretFiles;
 import dev.mqttdq.host.ImageDataDirectory;
 import dev.mqttdq.host.JournalPriorities;
+import dev.mqttdq.startup.Phases;
+import dev.mqttdq.startup.StartStep;
 import java.security.Security;
 import java.util.function.LongSupplier;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
+import org.springframework.integration.context.IntegrationContextUtils;
 
 /** Starts the service: bridges from the local MQTT broker to remote ones through queues on disk. */
 @SpringBootApplication(proxyBeanMethods = false)
@@ -19,6 +22,12 @@ public class MqttDqApplication {
     @Bean
     LongSupplier nanoTime() {
         return System::nanoTime;
+    }
+
+    /** Replaces Spring Integration's own bean, which is not part of the data path and would start too late. */
+    @Bean(IntegrationContextUtils.APPLICATION_RUNNING_CONTROLLER_BEAN_NAME)
+    StartStep channels() {
+        return new StartStep(Phases.CHANNELS, () -> {});
     }
 
     public static void main(String[] args) {

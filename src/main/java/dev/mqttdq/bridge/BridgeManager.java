@@ -13,6 +13,7 @@ import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.replay.Replays;
+import dev.mqttdq.startup.Phases;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionQueue;
@@ -361,5 +362,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                     .filter(directory -> !inUse.contains(directory) && !isEnding(directory))
                     .forEach(action);
         });
+    }
+
+    @Override
+    public int getPhase() {
+        return Phases.BRIDGES;
     }
 }

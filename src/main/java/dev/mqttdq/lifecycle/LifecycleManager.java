@@ -15,6 +15,7 @@ import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.startup.DataPath;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
@@ -51,7 +52,7 @@ import org.springframework.context.SmartLifecycle;
  * #start} is applied by it. A manager is started only once.
  */
 public abstract class LifecycleManager<M extends Managed<?, ?>>
-        implements SmartLifecycle, ConfigurationListener, Drainable {
+        implements SmartLifecycle, DataPath, ConfigurationListener, Drainable {
 
     private static final Logger log = LoggerFactory.getLogger(LifecycleManager.class);
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(60);
@@ -59,9 +60,6 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private static final Duration COUNTER_INTERVAL = Duration.ofSeconds(1);
     /** A request that creates a unit waits this long for it to open, so that the response usually shows it running. */
     private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
-
-    /** Below the phases of Spring Boot's web servers, and above those of Spring Integration's endpoints. */
-    private static final int BEFORE_WEB_SERVER = DEFAULT_PHASE - 4096;
 
     private final Kind kind;
     private final ActiveConfiguration configurations;
@@ -84,7 +82,6 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     /** Why nothing may start; null if it may. */
     private volatile @Nullable String standby;
 
-    private volatile boolean outlivesWebServer;
     private volatile boolean draining;
     private volatile boolean running;
     /** Whether it is running and still accepts changes. */
@@ -225,18 +222,11 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
     }
 
-    /** Starts, and waits for the units that open quickly. The manager then also stops after the web server. */
-    public final void startBeforeWebServer() {
-        outlivesWebServer = true;
-        start();
+    @Override
+    public final void awaitStarted() {
         if (!all.isEmpty() && !hasRun(() -> {}, OPEN_TIMEOUT)) {
             log.debug("The web server starts while a {} is still opening", kind.label());
         }
-    }
-
-    @Override
-    public int getPhase() {
-        return outlivesWebServer ? BEFORE_WEB_SERVER : DEFAULT_PHASE;
     }
 
     protected final void reconcileSoon() {

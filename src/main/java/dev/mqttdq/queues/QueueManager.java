@@ -25,6 +25,7 @@ import dev.mqttdq.queues.registry.CommonQueueSettings;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
+import dev.mqttdq.startup.Phases;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
 import dev.mqttdq.store.StoredMessages;
@@ -37,9 +38,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.Order;
 
 /**
  * Runs this instance's message queues, and serializes all changes to them on one thread. {@link QueueDefinitions} decides which
@@ -47,9 +48,6 @@ import org.springframework.context.event.EventListener;
  */
 final class QueueManager extends LifecycleManager<ManagedQueue>
         implements MessageQueues, QueueSubscriptions, QueueLifecycle {
-
-    /** Stopped after the listener, whose clients may acknowledge until it ends. */
-    static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 200;
 
     private static final Logger log = LoggerFactory.getLogger(QueueManager.class);
 
@@ -355,6 +353,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     /** Stops dispatching before the listener closes, so that consumers can still acknowledge their messages in flight. */
     @EventListener(ContextClosedEvent.class)
+    @Order(Phases.Shutdown.DISPATCH)
     void quiesce() {
         CompletableFuture<?> answered = context.subscriptions().quiesce();
         quiesceAll(ManagedQueue::quiesce);
@@ -363,6 +362,6 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public int getPhase() {
-        return Math.min(PHASE, super.getPhase());
+        return Phases.QUEUES;
     }
 }

@@ -5,6 +5,7 @@ import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.response.TopicCounts;
+import dev.mqttdq.startup.DataPath;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -24,7 +25,7 @@ import org.springframework.scheduling.annotation.Scheduled;
  * Attaches topic counters and tails to bridges when they are requested, and detaches them a minute after the last request. With {@code
  * traffic.count_topics}, every bridge keeps its counter. Thread-safe; the bridges never take this lock.
  */
-public final class TrafficMonitor {
+public final class TrafficMonitor implements DataPath {
 
     /** The most topics that one instance reports. */
     public static final int MAX_TOPICS = TopicCounter.CAPACITY;

@@ -9,6 +9,7 @@ import dev.mqttdq.testkit.ScriptedPeer;
 import dev.mqttdq.testkit.ServiceProcess;
 import io.netty.handler.codec.mqtt.MqttMessageType;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The sources run before the web server starts and after it stops. */
 @Tag("slow")
+@Tag("ci")
 class StartOrderIT {
 
     private final ScriptedPeer local = ScriptedPeer.started();
@@ -64,6 +66,19 @@ class StartOrderIT {
                 .as("two acknowledgements, one delivery and two disconnects")
                 .hasSize(5)
                 .containsOnly(false));
+    }
+
+    @Test
+    void anEditDuringTheStartIsAppliedAfterIt() {
+        try (ServiceProcess service = builder.start()) {
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> !local.received(MqttMessageType.CONNECT).isEmpty());
+            builder.config("bridges {}\nlistener.enabled = false\nlocal.server = \"" + local.address() + "\"");
+            service.awaitReady();
+
+            await().untilAsserted(() -> assertThat(service.log()).contains("configuration generation 2"));
+            assertThat(service.log()).doesNotContain("Cannot reload");
+        }
     }
 
     @Test

@@ -22,9 +22,11 @@ public final class ConfigurationInFile {
                 .addFirst(new MapPropertySource(
                         "test",
                         Map.of("mqtt-dq.config-file", file.toString(), "mqtt-dq.data-dir", dataDir.toString())));
-        return new ConfigurationService(
+        ConfigurationService service = new ConfigurationService(
                 new ConfigurationLoader(environment, name -> null),
                 Executors.newSingleThreadScheduledExecutor(),
                 Clock.systemUTC());
+        service.startPolling();
+        return service;
     }
 }

@@ -31,6 +31,8 @@ import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.mqtt.packet.Will;
+import dev.mqttdq.startup.DataPath;
+import dev.mqttdq.startup.Phases;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -58,7 +60,7 @@ import tools.jackson.databind.json.JsonMapper;
  * connection of its own.
  */
 @Component
-final class StatusMessages implements SmartLifecycle, ConfigurationListener, RuntimeWarnings {
+final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationListener, RuntimeWarnings {
 
     private static final Logger log = LoggerFactory.getLogger(StatusMessages.class);
     private static final JsonMapper JSON = JsonMapper.shared();
@@ -106,6 +108,11 @@ final class StatusMessages implements SmartLifecycle, ConfigurationListener, Run
     @Override
     public synchronized boolean isRunning() {
         return sender != null;
+    }
+
+    @Override
+    public int getPhase() {
+        return Phases.STATUS_MESSAGES;
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.ScaleDown;
+import dev.mqttdq.startup.Phases;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +23,6 @@ import org.slf4j.event.Level;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
 /**
@@ -155,9 +155,9 @@ final class AdditionalReplica extends Replica {
                 : "%d messages, %d dead letters and %d broker sessions".formatted(messages, dead, sessions);
     }
 
-    /** Runs on SIGTERM before anything else stops. The management context, a child, publishes this event too. */
+    /** Runs on SIGTERM before any phase stops. The management context, a child, publishes this event too. */
     @EventListener
-    @Order(Ordered.HIGHEST_PRECEDENCE)
+    @Order(Phases.Shutdown.DRAIN)
     void drainOnShutdown(ContextClosedEvent event) {
         if (joined && event.getApplicationContext().getParent() == null) {
             drain.runIfLeaving(() -> drainRecorded);

@@ -3,6 +3,8 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.SecretFiles;
 import dev.mqttdq.config.source.ServiceProperties;
+import dev.mqttdq.startup.Phases;
+import dev.mqttdq.startup.StartStep;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Clock;
 import java.util.Objects;
@@ -19,7 +21,6 @@ import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.cloud.context.refresh.ContextRefresher;
-import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -44,26 +45,13 @@ public class ConfigurationBeans {
 
     /** Before any bridge connects, and not in a run that only records a class-data archive. */
     @Bean
-    SmartLifecycle configurationSaving(ConfigurationService configurations) {
-        return new SmartLifecycle() {
-            @Override
-            public void start() {
-                configurations.startSaving();
-            }
+    StartStep configurationSaving(ConfigurationService configurations) {
+        return new StartStep(Phases.SITE, configurations::startSaving);
+    }
 
-            @Override
-            public void stop() {}
-
-            @Override
-            public boolean isRunning() {
-                return false;
-            }
-
-            @Override
-            public int getPhase() {
-                return Integer.MIN_VALUE;
-            }
-        };
+    @Bean
+    StartStep configurationPolling(ConfigurationService configurations) {
+        return new StartStep(Phases.BACKGROUND, configurations::startPolling);
     }
 
     @Bean

@@ -124,6 +124,10 @@ public final class ConfigurationService
         nameChange = loader.site().change();
         warnings().forEach(log::warn);
         markComplete(allSourcesRead);
+    }
+
+    /** Call once all beans exist. Before that, Spring delays the refresh event, and listeners are missing. */
+    public void startPolling() {
         if (loader.configFile().isPresent()) {
             Future<?> unused = thread.scheduleWithFixedDelay(
                     () -> guarded(this::pollFile),

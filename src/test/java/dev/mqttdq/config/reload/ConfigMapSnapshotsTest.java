@@ -210,6 +210,9 @@ class ConfigMapSnapshotsTest {
     }
 
     private static ConfigurationService start(ConfigurationLoader loader) {
-        return new ConfigurationService(loader, Executors.newSingleThreadScheduledExecutor(), InstantSource.system());
+        ConfigurationService service =
+                new ConfigurationService(loader, Executors.newSingleThreadScheduledExecutor(), InstantSource.system());
+        service.startPolling();
+        return service;
     }
 }

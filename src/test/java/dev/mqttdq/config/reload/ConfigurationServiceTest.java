@@ -338,6 +338,7 @@ class ConfigurationServiceTest {
             timesAsked.incrementAndGet();
             return NOW;
         });
+        service.startPolling();
         services.add(service);
         return service;
     }
