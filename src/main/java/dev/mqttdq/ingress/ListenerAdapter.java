@@ -40,10 +40,13 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     /** The arrival time of each incomplete batch, oldest first. */
     private final Map<BatchResult, Long> pending = Collections.synchronizedMap(new LinkedHashMap<>());
 
-    /** Guarded by this, like {@link #leaving}. */
+    /** Guarded by this, like the following fields. */
     private boolean started;
 
-    private boolean leaving;
+    /** Null unless the flow is draining. Completes when the listener has handed over the last messages and wills. */
+    private @Nullable CompletableFuture<?> leaving;
+
+    private boolean attached;
 
     ListenerAdapter(
             LocalSubscription subscription,
@@ -64,7 +67,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
 
     @Override
     public synchronized CompletableFuture<BitSet> store(List<InboundPublish> publishes) {
-        if (!started || leaving) {
+        if (!attached) {
             return CompletableFuture.failedFuture(stopped());
         }
         long nowNanos = loop.nanoTime();
@@ -129,10 +132,14 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
 
     @Override
     public synchronized IngressState state() {
-        monitor.publishRefused(sources.recentlyUnroutedTopic(loop.nanoTime()));
+        // Each flow shows a refusal: any of them may have the wrong filter, or miss the client's later messages.
+        monitor.clientRefused(sources.problems().recent(loop.nanoTime()).stream()
+                .filter(SourceWarning::degraded)
+                .findFirst()
+                .orElse(null));
         List<SourceWarning> warnings = monitor.warnings();
-        if (leaving) {
-            boolean idle = pending.isEmpty();
+        if (leaving != null) {
+            boolean idle = !attached && pending.isEmpty();
             return new IngressState(
                     true,
                     false,
@@ -157,18 +164,22 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
 
     @Override
     public synchronized void leave() {
-        leaving = true;
-        updateAttachment();
+        if (leaving == null) {
+            leaving = sources.beginDrain(subscription.bridge());
+            var unused = leaving.thenRun(this::updateAttachment);
+        }
     }
 
     @Override
     public synchronized void stay() {
-        leaving = false;
+        leaving = null;
+        sources.endDrain(subscription.bridge());
         updateAttachment();
     }
 
-    private void updateAttachment() {
-        if (started && !leaving) {
+    private synchronized void updateAttachment() {
+        attached = started && (leaving == null || !leaving.isDone());
+        if (attached) {
             sources.attach(subscription.bridge(), this);
         } else {
             sources.detach(subscription.bridge(), this);
@@ -179,6 +190,10 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     protected synchronized void doStart() {
         monitor.clearConditions();
         started = true;
+        if (leaving == null) {
+            // A predecessor that never started was not stopped either.
+            sources.endDrain(subscription.bridge());
+        }
         updateAttachment();
         scheduleCheck();
     }
@@ -210,6 +225,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     @Override
     protected synchronized void doStop() {
         started = false;
+        sources.endDrain(subscription.bridge());
         updateAttachment();
         window.setInterval(Duration.ZERO);
         List.copyOf(pending.keySet()).forEach(result -> result.fail(stopped()));

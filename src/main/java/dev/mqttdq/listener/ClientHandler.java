@@ -1,10 +1,12 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.transport.MessageRate;
 import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.mqtt.connection.Packets;
 import dev.mqttdq.response.ListenerView;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -135,11 +137,9 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         if (unreadable == null) {
             handle(message);
         } else if (unreadable instanceof PacketCheck.Refused refused) {
-            session.refused(null, String.valueOf(refused.getMessage()));
-            violated(refused.reason(), String.valueOf(refused.getMessage()));
-
+            publishes.unreadable(refused.reason(), String.valueOf(refused.getMessage()));
         } else {
-            violated(Disconnect.MALFORMED_PACKET, "malformed packet");
+            publishes.unreadable(Disconnect.MALFORMED_PACKET, "malformed packet");
         }
     }
 
@@ -272,8 +272,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
                             .reasonCode(reason.byteValue())
                             .build());
         } else {
-            // Before MQTT 5, a server cannot send a reason.
-            channel.close();
+            // Before MQTT 5, a server cannot send a reason. The last acknowledgements must still arrive.
+            context.end(channel, Unpooled.EMPTY_BUFFER);
         }
     }
 
@@ -306,7 +306,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof IdleStateEvent silence) {
             if (silence.state() == IdleState.READER_IDLE) {
-                if (!publishes.explainsSilence()) {
+                if (!over && !publishes.explainsSilence()) {
+                    context.clients().keepAliveExpired(name.toString());
                     disconnect(Disconnect.KEEP_ALIVE_TIMEOUT);
                 }
             } else if (channel.bytesBeforeUnwritable() < context.limits().unsentBytes()) {

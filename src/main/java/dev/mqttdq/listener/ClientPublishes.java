@@ -1,9 +1,12 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Publication;
 import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.listener.publish.PublishBudget;
+import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.listener.transport.PacketFramer;
+import dev.mqttdq.listener.transport.PublishHeader;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import io.netty.buffer.ByteBuf;
@@ -15,6 +18,7 @@ import io.netty.handler.codec.mqtt.MqttReasonCodes.PubAck;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -31,11 +35,13 @@ final class ClientPublishes implements PacketFramer.Gate {
     /** Refusals and repeats hold no reservation, but wait for their turn here. */
     private static final int MAX_UNACKNOWLEDGED = 4_096;
 
+    private static final int MAX_SHOWN_TOPIC = 128;
+
     /** A bridge of mosquitto reports its state below this topic at each connect, and so could never stay connected. */
     private static final String BRIDGE_STATE = "$SYS/broker/connection/";
 
     /** @param ignored whether it is acknowledged although it was denied */
-    private record Unacknowledged(int packetId, Qos qos, Publication publication, boolean ignored) {
+    private record Unacknowledged(int packetId, Qos qos, String topic, Publication publication, boolean ignored) {
 
         Outcome outcome() {
             return ignored ? Outcome.ACCEPTED : publication.outcome();
@@ -55,15 +61,12 @@ final class ClientPublishes implements PacketFramer.Gate {
 
     private @Nullable Future<?> pingTimer;
     private @Nullable Future<?> transferTimer;
+    private @Nullable Future<?> closeTimer;
     private boolean wasPaused;
     private long largeBytesAtSilence;
 
-    /**
-     * An MQTT 3 connection closes at a refusal (MQTT 3.1.1 section 3.3.5), and the client sends that message again. The
-     * messages before it are acknowledged first and those behind it are not stored, or each reconnect would duplicate
-     * them.
-     */
-    private boolean refusing;
+    /** Set once nothing more is read. The connection closes with it when all earlier messages are acknowledged. */
+    private @Nullable Disconnect closing;
 
     private boolean closed;
 
@@ -78,7 +81,9 @@ final class ClientPublishes implements PacketFramer.Gate {
         this.framer = framer;
         this.context = context;
         mqtt5 = request.mqtt5();
-        pingInterval = Duration.ofSeconds(request.keepAlive(context.limits())).dividedBy(3);
+        Duration third = Duration.ofSeconds(request.keepAlive(context.limits())).dividedBy(3);
+        Duration longest = context.limits().stalled();
+        pingInterval = third.isZero() || third.compareTo(longest) > 0 ? longest : third;
     }
 
     @Override
@@ -87,24 +92,34 @@ final class ClientPublishes implements PacketFramer.Gate {
     }
 
     @Override
-    public boolean reserve(int packetBytes) {
-        if (unacknowledged.size() < MAX_UNACKNOWLEDGED) {
-            reserved = session.memory().reserve(packetBytes);
+    public boolean reserve(PublishHeader publish, int bytes) {
+        if (reserved == null && unacknowledged.size() < MAX_UNACKNOWLEDGED) {
+            List<Destination> route = session.publishes().routeToCharge(publish.topic());
+            reserved = context.budget()
+                    .open(session, route, publish.packetBytes(), publish.decodingBytes(), framer::resume);
         }
-        if (reserved == null) {
+        if (reserved == null || !reserved.acquire(bytes)) {
             wasPaused = true;
+            session.stalls().waitsFor(publish.topic());
             answerUnreadPings();
+            stopWatchingTransfer();
             return false;
         }
-        if (packetBytes > context.limits().packetBytes()) {
+        if (wasPaused && unacknowledged.isEmpty()) {
+            session.stalls().progressed();
+        }
+        if (framer.isReadingLargePacket() && transferTimer == null) {
             watchTransfer();
         }
         return true;
     }
 
-    /** A PINGREQ may be stuck behind the unread messages, and without a response the client would reconnect. */
+    /**
+     * A PINGREQ may be stuck behind the unread messages, and without a response the client would reconnect. The write
+     * also reveals a client that has left, whose connection would otherwise stay open.
+     */
     private void answerUnreadPings() {
-        if (pingTimer != null || pingInterval.isZero()) {
+        if (pingTimer != null) {
             return;
         }
         pingTimer = context.loop().schedule(pingInterval, () -> {
@@ -118,12 +133,8 @@ final class ClientPublishes implements PacketFramer.Gate {
 
     /** An abandoned transfer must not keep its reservation from other clients. */
     private void watchTransfer() {
-        cancel(transferTimer);
         long before = framer.largeBytesRead();
         transferTimer = context.loop().schedule(context.limits().stalled(), () -> {
-            if (!framer.isReadingLargePacket()) {
-                return;
-            }
             if (framer.largeBytesRead() - before < context.limits().packetBytes()) {
                 client.violated(Disconnect.QUOTA_EXCEEDED, "read timeout in a large PUBLISH");
             } else {
@@ -132,14 +143,15 @@ final class ClientPublishes implements PacketFramer.Gate {
         });
     }
 
+    private void stopWatchingTransfer() {
+        cancel(transferTimer);
+        transferTimer = null;
+    }
+
     private static void cancel(@Nullable Future<?> timer) {
         if (timer != null) {
             timer.cancel(false);
         }
-    }
-
-    void resumeReading() {
-        framer.resume();
     }
 
     boolean isPaused() {
@@ -151,37 +163,64 @@ final class ClientPublishes implements PacketFramer.Gate {
         boolean explained = wasPaused || framer.isReadingLargePacket() && framer.largeBytesRead() > largeBytesAtSilence;
         wasPaused = framer.isPaused();
         largeBytesAtSilence = framer.largeBytesRead();
-        return explained;
+        return explained || closing != null;
     }
 
     void received(InboundPublish publish) {
         PublishBudget.Reservation memory = Objects.requireNonNull(reserved);
         reserved = null;
         wasPaused = false;
-        boolean isResent = publish.qos() != Qos.AT_MOST_ONCE;
-        if (refusing && isResent) {
+        stopWatchingTransfer();
+        String topic = publish.topic();
+        boolean needsAck = publish.qos() != Qos.AT_MOST_ONCE;
+        if (!session.mayPublish(topic, memory.route())) {
             memory.release();
+            if (!needsAck) {
+                session.notStored(topic, PublishRefusal.UNAVAILABLE, true);
+            }
+            closeAfterAcknowledging(Disconnect.SERVER_SHUTTING_DOWN);
             return;
         }
+        boolean ignored = !mqtt5 && topic.startsWith(BRIDGE_STATE) && !session.isAllowed(topic);
         boolean qos2 = publish.qos() == Qos.EXACTLY_ONCE;
         Publication publication = qos2 ? session.repeats().original(publish) : null;
         if (publication != null) {
             memory.release();
         } else {
-            publication = session.publish(publish, memory);
+            // MQTT 3 can only refuse a message by closing the connection (MQTT 3.1.1 section 3.3.5).
+            publication = session.publish(publish, memory, !mqtt5 && needsAck && !ignored);
             if (qos2) {
                 session.repeats().add(publish, publication);
             }
         }
-        boolean deniedWithoutCode = !mqtt5 && publication.outcome() == Outcome.DENIED;
-        boolean ignored = deniedWithoutCode && publish.topic().startsWith(BRIDGE_STATE);
-        if (!mqtt5 && !ignored) {
-            refusing |= deniedWithoutCode
-                    || isResent
-                            && context.routing().destinations(publish.topic()).isEmpty();
+        if (needsAck) {
+            // The entry outlasts the reservation, so it must stay small.
+            String shown = topic.substring(0, Math.min(topic.length(), MAX_SHOWN_TOPIC));
+            unacknowledged.add(new Unacknowledged(publish.packetId(), publish.qos(), shown, publication, ignored));
+            session.stalls().waitsFor(shown);
         }
-        if (isResent || deniedWithoutCode && !ignored) {
-            unacknowledged.add(new Unacknowledged(publish.packetId(), publish.qos(), publication, ignored));
+    }
+
+    /** A packet is malformed or too large. */
+    void unreadable(Disconnect reason, String cause) {
+        PublishHeader publish = framer.currentPublish();
+        if (publish == null) {
+            session.refused(null, cause);
+        } else {
+            session.notStored(
+                    publish.topic(), PublishRefusal.invalid(cause, reason == Disconnect.PACKET_TOO_LARGE), true);
+        }
+        context.reports().violation(session.name(), cause);
+        closeAfterAcknowledging(reason);
+    }
+
+    /** Closing at once would make the client resend, and so duplicate, the messages that are being stored. */
+    void closeAfterAcknowledging(Disconnect reason) {
+        if (closing == null && !closed) {
+            closing = reason;
+            stopReading();
+            closeTimer = context.loop().schedule(context.limits().stalled(), () -> client.disconnect(reason));
+            session.publishes().flush();
         }
     }
 
@@ -193,9 +232,17 @@ final class ClientPublishes implements PacketFramer.Gate {
 
     /** Sends all acknowledgements that are due, in one write. */
     void acknowledge() {
-        if (closed || unacknowledged.isEmpty() || unacknowledged.element().outcome() == Outcome.PENDING) {
-            return;
+        if (!closed
+                && !unacknowledged.isEmpty()
+                && codeOf(unacknowledged.element().outcome()) != null) {
+            writeAcknowledgements();
         }
+        if (!closed && closing != null && unacknowledged.isEmpty()) {
+            client.disconnect(closing);
+        }
+    }
+
+    private void writeAcknowledgements() {
         if (unacknowledged.size() >= MAX_UNACKNOWLEDGED) {
             framer.resume();
         }
@@ -214,12 +261,16 @@ final class ClientPublishes implements PacketFramer.Gate {
                     next.packetId,
                     code);
         }
+        session.stalls().progressed();
+        PublishHeader unread = framer.currentPublish();
+        if (next != null && !closed) {
+            session.stalls().waitsFor(next.topic);
+        } else if (unread != null && framer.isPaused()) {
+            session.stalls().waitsFor(unread.topic());
+        }
         client.respond(packets, 1 + packets.readableBytes() / BYTES_PER_RESPONSE);
         if (closed) {
             client.violated(Disconnect.UNSPECIFIED_ERROR, "MQTT 3 has no other way to refuse a message");
-        } else if (refusing && unacknowledged.isEmpty()) {
-            // A reload has routed the message after all, and the client has to resend those behind it.
-            client.disconnect(Disconnect.SERVER_BUSY);
         }
     }
 
@@ -243,15 +294,24 @@ final class ClientPublishes implements PacketFramer.Gate {
         return out.writeByte(4).writeShort(packetId).writeByte(code.byteValue()).writeByte(0);
     }
 
-    void close() {
-        closed = true;
+    private void stopReading() {
         cancel(pingTimer);
-        cancel(transferTimer);
-        framer.discard();
+        stopWatchingTransfer();
         if (reserved != null) {
             reserved.release();
             reserved = null;
+            PublishHeader unread = framer.currentPublish();
+            if (unread != null && unread.qos0() && framer.isPaused()) {
+                session.notStored(unread.topic(), PublishRefusal.UNAVAILABLE, false);
+            }
         }
+        framer.discard();
+    }
+
+    void close() {
+        closed = true;
+        cancel(closeTimer);
+        stopReading();
         // The last read may have ended with the DISCONNECT.
         session.publishes().flush();
     }

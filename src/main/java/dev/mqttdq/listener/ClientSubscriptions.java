@@ -48,17 +48,22 @@ final class ClientSubscriptions {
     }
 
     private enum Rejection {
-        NO_QUEUE(SubAck.TOPIC_FILTER_INVALID, "this listener serves only message queues; subscribe to $queue/<name>"),
-        INVALID(SubAck.TOPIC_FILTER_INVALID, "invalid queue name or topic filter"),
-        NOT_ALLOWED(SubAck.NOT_AUTHORIZED, "denied by the listener's ACL rules"),
-        TOO_MANY(SubAck.QUOTA_EXCEEDED, "too many subscriptions");
+        NO_QUEUE(
+                SubAck.TOPIC_FILTER_INVALID,
+                "this listener serves only message queues; subscribe to $queue/<name>",
+                "Connect this client to a broker, or store the topic in a queue"),
+        INVALID(SubAck.TOPIC_FILTER_INVALID, "invalid queue name or topic filter", "Subscribe to $queue/<name>"),
+        NOT_ALLOWED(SubAck.NOT_AUTHORIZED, "denied by the listener's ACL rules", "Allow the queue in listener.rules"),
+        TOO_MANY(SubAck.QUOTA_EXCEEDED, "too many subscriptions", "Spread them over several connections");
 
         private final SubAck code;
         private final String reason;
+        private final String advice;
 
-        Rejection(SubAck code, String reason) {
+        Rejection(SubAck code, String reason, String advice) {
             this.code = code;
             this.reason = reason;
+            this.advice = advice;
         }
     }
 
@@ -83,6 +88,7 @@ final class ClientSubscriptions {
             SubAck code = SubAck.GRANTED_QOS_1;
             if (rejection != null) {
                 context.reports().refusedSubscription(client, topic, rejection.reason);
+                context.clients().refusedSubscription(client.toString(), topic, rejection.reason, rejection.advice);
                 session.refused(topic, rejection.reason);
                 reason = reason == null ? rejection.reason : reason;
                 // MQTT 3.1.1 has only one failure code (section 3.9.3).

@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.publish.ClientReports;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.listener.publish.SharedBatches;
@@ -8,7 +9,6 @@ import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.DuplexChannel;
-import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.ssl.SslHandler;
 import java.time.InstantSource;
 import java.util.concurrent.Future;
@@ -30,7 +30,9 @@ record ListenerContext(
         Admission admission,
         UnsentBytes unsent,
         ListenerReports reports,
+        ClientReports clients,
         Sessions sessions,
+        PublisherGate publishers,
         Routing routing,
         SharedBatches batches,
         PublishBudget budget,
@@ -48,6 +50,11 @@ record ListenerContext(
             long publishBytes) {
         Limits limits = environment.limits();
         ListenerReports reports = new ListenerReports(environment.meters(), environment.nanoTime());
+        Routing routing = environment.routing();
+        Sessions sessions = new Sessions(limits.connections(), random);
+        PublishBudget budget = new PublishBudget(publishBytes, limits.packetBytes());
+        PublisherGate publishers = new PublisherGate(sessions, routing, budget, loop);
+        routing.sources().beforeDrain(publishers::closeForDrain);
         return new ListenerContext(
                 subscriptions,
                 access,
@@ -59,10 +66,12 @@ record ListenerContext(
                 new Admission(limits, reports, environment.meters()),
                 new UnsentBytes(limits.allUnsentBytes()),
                 reports,
-                new Sessions(limits.connections(), random),
-                environment.routing(),
+                new ClientReports(routing.sources().problems(), environment.meters(), environment.nanoTime()),
+                sessions,
+                publishers,
+                routing,
                 new SharedBatches(loop),
-                new PublishBudget(publishBytes, limits.packetBytes()),
+                budget,
                 loop,
                 InstantSource.system(),
                 limits);
@@ -78,13 +87,15 @@ record ListenerContext(
      * Limits#farewell}.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
-    void end(Channel channel, MqttMessage last) {
+    void end(Channel channel, Object last) {
         Future<?> end = channel.eventLoop()
                 .schedule(() -> channel.close(), limits.farewell().toMillis(), TimeUnit.MILLISECONDS);
         channel.closeFuture().addListener(closed -> end.cancel(false));
         channel.writeAndFlush(last).addListener(written -> {
-            boolean plain = channel.pipeline().get(SslHandler.class) == null;
-            if (written.isSuccess() && plain && channel instanceof DuplexChannel socket) {
+            SslHandler tls = channel.pipeline().get(SslHandler.class);
+            if (written.isSuccess() && tls != null) {
+                tls.closeOutbound();
+            } else if (written.isSuccess() && channel instanceof DuplexChannel socket) {
                 socket.shutdownOutput();
             } else {
                 channel.close();

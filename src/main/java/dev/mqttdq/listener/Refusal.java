@@ -19,6 +19,11 @@ enum Refusal {
     ANONYMOUS(0x87, 5),
     UNKNOWN_METHOD(0x8c, 5),
     RETAINED_WILL(0x9a, 0),
+    /** The wills of other clients use all the memory that this one could get. */
+    NO_MEMORY_FOR_WILL(0x97, 3),
+    /** This instance cannot store anything, so the client should try another. */
+    DRAINING_OR_IN_STANDBY(0x88, 3),
+    SHUTTING_DOWN(0x88, 3),
     /** Too many password checks are pending. */
     BUSY(0x89, 3),
     /** The user is throttled at this address after too many failed attempts. */

@@ -4,10 +4,11 @@ import dev.mqttdq.key.Publisher;
 import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Publication;
-import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.PublishQueue;
+import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.listener.publish.Qos2Repeats;
+import dev.mqttdq.listener.publish.StallTimer;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.response.ListenerView;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,27 +28,34 @@ import org.jspecify.annotations.Nullable;
  */
 final class Session implements PublishQueue.Owner {
 
+    private record Will(InboundPublish message, PublishBudget.Reservation memory) {}
+
     private final ClientName name;
     private final ListenerContext context;
     private final PacketIds packetIds;
-    private final PublishBudget.Account memory;
+    private final StallTimer stalls;
     private final PublishQueue publishes;
     private final Qos2Repeats repeats;
     private @Nullable ClientHandler connection;
     private Map<String, Options> subscriptions = Map.of();
     private Map<String, Integer> unacknowledged = Map.of();
     private long expiresAtNanos;
-    private @Nullable InboundPublish will;
+    private @Nullable Will will;
     private @Nullable Future<?> willTimer;
     private ListenerView.@Nullable LastRefusal lastRefusal;
+
+    /** Whether its will was published ahead of the close, so that no later message may be stored. */
+    private boolean willPublishedEarly;
+
+    private List<Destination> lastRoute = List.of();
+    private boolean hasConsumed;
 
     Session(ClientName name, PacketIds packetIds, ListenerContext context) {
         this.name = name;
         this.packetIds = packetIds;
         this.context = context;
         expiresAtNanos = context.loop().nanoTime();
-        memory = context.budget()
-                .newAccount(() -> ifConnected(client -> client.publishes().resumeReading()));
+        stalls = new StallTimer(context.loop(), context.limits().stalled(), this::isWaiting, this::stalled);
         publishes = new PublishQueue(
                 context.routing(),
                 context.batches(),
@@ -65,8 +74,22 @@ final class Session implements PublishQueue.Owner {
         return packetIds;
     }
 
-    PublishBudget.Account memory() {
-        return memory;
+    StallTimer stalls() {
+        return stalls;
+    }
+
+    private boolean isWaiting() {
+        return publishes.unstored() > 0
+                || (connection != null && connection.publishes().isPaused());
+    }
+
+    private void stalled(String topic) {
+        context.clients()
+                .stalled(
+                        name.toString(),
+                        topic,
+                        publishes.destinations(topic),
+                        context.limits().stalled());
     }
 
     PublishQueue publishes() {
@@ -109,7 +132,14 @@ final class Session implements PublishQueue.Owner {
             unacknowledged = Map.of();
         }
         repeats.connected(resumed);
-        will = request.will();
+        InboundPublish message = request.will();
+        if (message != null) {
+            List<Destination> route = publishes.destinations(message.topic());
+            will = new Will(
+                    message,
+                    context.budget().reserveWill(route, message.message(0).weight()));
+        }
+        willPublishedEarly = false;
         return resumed;
     }
 
@@ -119,6 +149,7 @@ final class Session implements PublishQueue.Owner {
 
     void subscribed(Map<String, Options> all) {
         subscriptions = all;
+        hasConsumed |= !all.isEmpty();
     }
 
     void disconnected(Duration expiry, Duration willDelay, Map<String, Integer> inFlight) {
@@ -130,8 +161,10 @@ final class Session implements PublishQueue.Owner {
             unacknowledged = Map.of();
             repeats.connected(false);
         }
-        memory.stopWaiting();
+        stalls.cancelIfIdle();
         publishes.connectionClosed();
+        // QoS 0 messages may have waited behind those that were just dropped.
+        publishes.flush();
         Duration delay = Collections.min(List.of(willDelay, expiry));
         if (delay.isZero()) {
             publishWill();
@@ -142,37 +175,79 @@ final class Session implements PublishQueue.Owner {
     }
 
     void discardWill() {
+        Will discarded = takeWill();
+        if (discarded != null) {
+            discarded.memory.release();
+        }
+    }
+
+    void publishWill() {
+        Will due = takeWill();
+        if (due != null) {
+            publish(due.message, due.memory, false);
+            publishes.flush();
+        }
+    }
+
+    private @Nullable Will takeWill() {
+        Will taken = will;
         will = null;
         if (willTimer != null) {
             willTimer.cancel(false);
             willTimer = null;
         }
+        return taken;
     }
 
-    /** Publishes the will now if a bridge or queue takes it, because those may stop before the connection closes. */
-    void storeWill() {
-        if (will != null && !context.routing().destinations(will.topic()).contains(Destination.LOCAL_BROKER)) {
-            publishWill();
-        }
-    }
-
-    void publishWill() {
-        InboundPublish message = will;
-        discardWill();
-        if (message == null) {
+    /**
+     * Closes a publisher and publishes its will, while its destinations can still store that. A consumer stays connected
+     * to work off its queue, but its will is due as well if it goes to a destination that is about to stop.
+     */
+    void leave(Predicate<Destination> stopping) {
+        if (name.isInstance()) {
             return;
         }
-        PublishBudget.Reservation reserved = memory.reserveForWill();
-        if (reserved == null) {
-            notStored(message.topic(), Outcome.FAILED);
-        } else {
-            publish(message, reserved);
-            publishes.flush();
+        boolean closes = connection != null && subscriptions.isEmpty();
+        if (closes) {
+            ifConnected(client -> client.publishes().closeAfterAcknowledging(Disconnect.SERVER_SHUTTING_DOWN));
         }
+        if (will != null
+                && (closes
+                        || publishes.destinations(will.message.topic()).stream().anyMatch(stopping))) {
+            willPublishedEarly = true;
+            publishWill();
+        }
+        publishes.flush();
     }
 
-    Publication publish(InboundPublish message, PublishBudget.Reservation reserved) {
-        return publishes.add(message, reserved, context.access().get().allowsPublishing(name, message.topic()));
+    void storeWill() {
+        leave(destination -> !destination.equals(Destination.LOCAL_BROKER));
+    }
+
+    /** False if a drain or a shutdown has no place for the message. */
+    boolean mayPublish(String topic, List<Destination> route) {
+        lastRoute = route;
+        return !isDraining(topic)
+                && (!willPublishedEarly || publishes.destinations(topic).contains(Destination.LOCAL_BROKER));
+    }
+
+    /** Whether it is known to be a publisher whose destination is being drained. */
+    boolean awaitsEndOfDrain() {
+        return !hasConsumed
+                && !Collections.disjoint(lastRoute, context.routing().draining());
+    }
+
+    private boolean isDraining(String topic) {
+        List<Destination> draining = context.routing().draining();
+        return !draining.isEmpty() && !Collections.disjoint(draining, publishes.destinations(topic));
+    }
+
+    Publication publish(InboundPublish message, PublishBudget.Reservation reserved, boolean closesIfRefused) {
+        return publishes.add(message, reserved, isAllowed(message.topic()), closesIfRefused);
+    }
+
+    boolean isAllowed(String topic) {
+        return context.access().get().allowsPublishing(name, topic);
     }
 
     @Override
@@ -213,8 +288,14 @@ final class Session implements PublishQueue.Owner {
     }
 
     @Override
-    public void notStored(String topic, Outcome outcome) {
-        refused(topic, context.reports().refusedPublish(name, topic, outcome));
+    public void notStored(String topic, PublishRefusal refusal, boolean closes) {
+        context.clients().refusedPublish(name.toString(), topic, refusal, closes);
+        refused(topic, refusal.reason());
+    }
+
+    @Override
+    public void skipped() {
+        context.clients().skipped();
     }
 
     void refused(@Nullable String topic, String reason) {

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The sessions of connected clients, and of a bounded number of disconnected ones. Confined to the listener's thread.
@@ -77,6 +78,11 @@ final class Sessions {
             all.remove(oldest.name());
             oldest.publishWill();
         }
+    }
+
+    @Nullable
+    Session find(ClientName name) {
+        return all.get(name);
     }
 
     List<Session> all() {

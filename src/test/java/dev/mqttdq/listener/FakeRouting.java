@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.ingress.direct.PublishTarget;
 import dev.mqttdq.key.Publisher;
 import dev.mqttdq.listener.publish.Destination;
@@ -11,6 +12,7 @@ import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Two bridges in memory. The first level of a topic names those that take it: {@code a}, {@code b} or {@code ab}. */
@@ -21,7 +23,9 @@ public final class FakeRouting implements Routing {
     /** Null while the bridge is not running. */
     public volatile Store a = new Store();
 
-    volatile Store b = new Store();
+    public volatile Store b = new Store();
+
+    private final ListenerSources sources = new ListenerSources();
 
     public static class Store implements PublishTarget {
 
@@ -29,12 +33,12 @@ public final class FakeRouting implements Routing {
         private volatile CompletableFuture<BitSet> result = CompletableFuture.completedFuture(new BitSet());
 
         /** Later writes complete with the returned future. */
-        CompletableFuture<BitSet> stall() {
+        public CompletableFuture<BitSet> stall() {
             result = new CompletableFuture<>();
             return result;
         }
 
-        List<String> texts() {
+        public List<String> texts() {
             return List.copyOf(received).stream()
                     .map(publish -> new String(publish.payload(), StandardCharsets.UTF_8))
                     .toList();
@@ -76,7 +80,31 @@ public final class FakeRouting implements Routing {
     }
 
     @Override
-    public void reportUnrouted(String topic) {}
+    public ListenerSources sources() {
+        return sources;
+    }
+
+    @Override
+    public boolean isSkipped(String topic) {
+        return topic.startsWith("excluded/");
+    }
+
+    @Override
+    public boolean mayReject(Destination destination, Supplier<InboundPublish> publish) {
+        return publish.get().topic().endsWith("/keyless");
+    }
+
+    @Override
+    public List<Destination> draining() {
+        return destinations("ab/").stream()
+                .filter(one -> sources.isDraining(one.name()))
+                .toList();
+    }
+
+    @Override
+    public boolean acceptsClients() {
+        return !sources.isStandby();
+    }
 
     @Override
     public void reportPort(boolean open, String problem) {}

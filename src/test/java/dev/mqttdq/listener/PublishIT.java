@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.value.Records;
+import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.testkit.Publisher;
@@ -126,7 +127,7 @@ class PublishIT {
                 WireClient stopping = WireClient.mqtt5(other.port(), "stopping")) {
             other.routing.a = null;
             waiting.publish("a/1", "x", 1, 1);
-            stopping.sendHex("32 ff ff 7f 0003");
+            stopping.sendHex("32 ff ff 7f 0003 612f31 0001 00 787878");
 
             assertThat(waiting.nextDisconnect()).isEqualTo(0x89);
             assertThat(stopping.nextDisconnect()).isEqualTo(0x97);
@@ -153,21 +154,125 @@ class PublishIT {
 
     /** The client resends the refused message at every reconnect, with all that are unacknowledged around it. */
     @ParameterizedTest
-    @CsvSource({"a/secret/1, 1", "a/secret/1, 0", "nowhere, 1"})
-    void anMqtt3RefusalLeavesNoStoredMessageUnacknowledged(String topic, int qos) {
+    @CsvSource({"a/secret/1, listener.rules", "nowhere, local.server", "b/keyless, smaller", "a/#, Correct the client"})
+    void anMqtt3RefusalLeavesNoStoredMessageUnacknowledged(String topic, String remedy) {
         CompletableFuture<BitSet> write = a.stall();
+        b.stall().complete(BitSet.valueOf(new long[] {-1}));
         try (WireClient old = WireClient.mqtt3(fixture.port(), "old")) {
-            old.publish("a/1", "before", 1, 1);
-            old.publish(topic, "refused", qos, 2);
-            old.publish("a/1", "after", 1, 3);
-            old.ping();
+            old.sendHex(hex("a/before", 1) + hex(topic, 2) + hex("a/after", 3));
+            await().untilAsserted(() -> assertThat(problems()).contains("from old", topic, remedy));
 
             write.complete(new BitSet());
 
             assertThat(old.nextReply(PUBACK, 1)).isZero();
             assertThatThrownBy(old::next).hasMessageContaining("closed the connection");
         }
-        assertThat(a.texts()).containsExactly("before");
+        try (WireClient corrected = WireClient.mqtt3(fixture.port(), "old")) {
+            corrected.publish("a/next", "x", 1, 4);
+            assertThat(corrected.nextReply(PUBACK, 4)).isZero();
+        }
+        assertThat(a.received).extracting(InboundPublish::topic).containsExactly("a/before", "a/next");
+    }
+
+    /** An empty QoS 1 message of MQTT 3, so that several can arrive in one read. */
+    private static String hex(String topic, int packetId) {
+        String name = HexFormat.of().formatHex(topic.getBytes(StandardCharsets.UTF_8));
+        return "32%02x%04x%s%04x".formatted(topic.length() + 4, topic.length(), name, packetId);
+    }
+
+    private String problems() {
+        return fixture.routing.sources().problems().recent(System.nanoTime()).toString();
+    }
+
+    @Test
+    void anOversizedMessageClosesAfterTheEarlierAcknowledgements() {
+        CompletableFuture<BitSet> write = a.stall();
+        client.publish("a/1", "before", 1, 1);
+        client.sendHex("32 80 80 80 02 0003 612f32");
+        await().untilAsserted(() -> assertThat(problems()).contains("a/2 from device", "max_packet_size"));
+
+        write.complete(new BitSet());
+
+        assertThat(client.nextReply(PUBACK, 1)).isZero();
+        assertThat(client.nextDisconnect()).isEqualTo(0x95);
+        assertThat(fixture.routing
+                        .sources()
+                        .problems()
+                        .recent(System.nanoTime() + Duration.ofMinutes(5).toNanos()))
+                .isEmpty();
+    }
+
+    @Test
+    void aSkippedMessageOrADeniedOneAtQos0DoesNotBlockAnMqtt3Device() {
+        try (WireClient old = WireClient.mqtt3(fixture.port(), "old")) {
+            old.publish("a/secret/1", "denied", 0, 0);
+            old.publish("excluded/1", "skipped", 1, 1);
+            old.publish("a/1", "reading", 1, 2);
+
+            assertThat(old.nextReply(PUBACK, 1)).isZero();
+            assertThat(old.nextReply(PUBACK, 2)).isZero();
+        }
+        assertThat(a.texts()).containsExactly("reading");
+        assertThat(fixture.refusedPublishes("denied")).isOne();
+        assertThat(fixture.count("skipped_publishes")).isOne();
+        assertThat(problems()).isEqualTo("[]");
+    }
+
+    @Test
+    void onlyAnAuthenticatedClientAppearsInTheStatus() {
+        try (WireClient unknown = WireClient.open(fixture.port())) {
+            unknown.sendHex(hex("a/#", 1));
+            unknown.awaitClose();
+        }
+        assertThat(problems()).isEqualTo("[]");
+
+        client.subscribe("cmnd/#");
+
+        assertThat(problems()).contains("subscription of device to cmnd/#", "Connect this client to a broker");
+    }
+
+    private WireClient withWill(String clientId, String topic) {
+        return WireClient.connected(
+                fixture.port(),
+                connect -> connect.protocolVersion(MqttVersion.MQTT_5)
+                        .clientId(clientId)
+                        .willFlag(true)
+                        .willTopic(topic)
+                        .willMessage((clientId + " is offline").getBytes(StandardCharsets.UTF_8)));
+    }
+
+    @Test
+    void theAclAppliesToWills() {
+        withWill("denied", "a/secret/state").close();
+        withWill("allowed", "a/state").close();
+
+        await().until(() -> a.received.size() + fixture.refusedPublishes("denied") == 2);
+        assertThat(a.texts()).containsExactly("allowed is offline");
+    }
+
+    @Test
+    void aDrainClosesPublishersStoresNothingBehindAWillAndKeepsConsumers() {
+        CompletableFuture<BitSet> write = a.stall();
+        try (WireClient sensor = withWill("sensor", "a/state");
+                WireClient worker = withWill("worker", "a/state")) {
+            worker.subscribe("$queue/jobs");
+            sensor.publish("a/state", "online", 1, 1);
+            await().until(() -> a.received.size() == 1);
+
+            fixture.routing.sources().beginDrain("a").join();
+            assertThat(a.received).hasSize(3);
+            sensor.publish("a/state", "online", 1, 2);
+            write.complete(new BitSet());
+
+            assertThat(sensor.nextReply(PUBACK, 1)).isZero();
+            assertThat(sensor.nextDisconnect()).isEqualTo(0x8b);
+            worker.ping();
+            worker.publish("b/state", "online", 0, 0);
+            assertThat(worker.nextDisconnect()).isEqualTo(0x8b);
+        }
+        assertThat(a.texts()).containsExactly("online", "sensor is offline", "worker is offline");
+        assertThat(b.received).isEmpty();
+        assertThat(fixture.refusedPublishes("failed")).isOne();
     }
 
     /** MQTT-4.3.3-10 to MQTT-4.3.3-12, and MQTT-4.3.2-5. */

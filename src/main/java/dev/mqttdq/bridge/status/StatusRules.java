@@ -7,6 +7,7 @@ import dev.mqttdq.egress.ConnectorSnapshot.Status;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
 import dev.mqttdq.egress.flow.Bottleneck;
+import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.mqtt.client.LinkWarning;
@@ -230,6 +231,9 @@ public final class StatusRules {
         if (problem != null) {
             return problem.cause().isUnstableConnection() ? Finding.UNSTABLE : Finding.REFUSING;
         }
+        if (clientRefusal(bridge) != null) {
+            return Finding.CLIENT_REFUSED;
+        }
         return bridge.incomplete() ? Finding.CLUSTER_PARTIAL : Finding.OK;
     }
 
@@ -264,7 +268,14 @@ public final class StatusRules {
 
     private static @Nullable SourceWarning sourceWarning(BridgeSnapshot bridge) {
         return bridge.sourceReport().warnings().stream()
-                .filter(SourceWarning::degraded)
+                .filter(warning -> warning.degraded() && !ClientProblems.isRefusal(warning))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static @Nullable SourceWarning clientRefusal(BridgeSnapshot bridge) {
+        return bridge.sourceReport().warnings().stream()
+                .filter(ClientProblems::isRefusal)
                 .findFirst()
                 .orElse(null);
     }
@@ -283,6 +294,7 @@ public final class StatusRules {
             case MULTIPLE_RECEIVERS -> warning(bridge, BridgeWarnings.MULTIPLE_RECEIVERS);
             case LOCAL_DISCONNECTED -> warning(bridge, SourceMonitor.Kind.CREDENTIALS_REFUSED.label());
             case SOURCE_WARNING -> sourceWarning(bridge);
+            case CLIENT_REFUSED -> clientRefusal(bridge);
             default -> null;
         };
     }
@@ -418,6 +430,7 @@ public final class StatusRules {
                 StatusRules::remoteProblem,
                 "The remote refuses some messages, which are being retried",
                 "Check the remote's ACL rules and quota for this topic; other topics are not affected"),
+        CLIENT_REFUSED(BridgeStatus.PARTIAL, StatusRules::warningProblem, "A client needs attention", null),
         CLUSTER_PARTIAL(BridgeStatus.PARTIAL, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES);
 
         private static final String ASK_INSTANCES = "Check that all instances are running and can reach each other";

@@ -1,21 +1,22 @@
 package dev.mqttdq.ingress.direct;
 
-import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The running flows that the listener feeds, and what they report about it. Thread-safe. */
 public final class ListenerSources {
 
-    private static final long REFUSAL_VISIBLE_NANOS = Duration.ofMinutes(5).toNanos();
-
-    private record Unrouted(String topic, long atNanos) {}
-
     private final Map<String, PublishTarget> byFlow = new ConcurrentHashMap<>();
+    private final Set<String> draining = ConcurrentHashMap.newKeySet();
+    private final ClientProblems problems = new ClientProblems();
     private volatile boolean portOpen;
     private volatile @Nullable String portProblem;
-    private volatile @Nullable Unrouted lastUnrouted;
+    private volatile boolean standby;
+    private volatile Supplier<CompletableFuture<?>> beforeDrain = () -> CompletableFuture.completedFuture(null);
 
     /** The name under which a queue's flow attaches. No bridge's name has a dot. */
     public static String nameOfQueue(String queue) {
@@ -52,13 +53,39 @@ public final class ListenerSources {
         return portProblem;
     }
 
-    public void unrouted(String topic, long nowNanos) {
-        lastUnrouted = new Unrouted(topic, nowNanos);
+    public ClientProblems problems() {
+        return problems;
     }
 
-    /** Many clients ignore a refusal, so each flow shows it: any of them may have the wrong filter. */
-    public @Nullable String recentlyUnroutedTopic(long nowNanos) {
-        Unrouted last = lastUnrouted;
-        return last != null && nowNanos - last.atNanos < REFUSAL_VISIBLE_NANOS ? last.topic : null;
+    /** In standby nothing runs, so clients have to use another instance. */
+    public void setStandby(boolean standby) {
+        this.standby = standby;
+    }
+
+    public boolean isStandby() {
+        return standby;
+    }
+
+    /** @param closePublishers must not block; completes when the flows have received the last messages and wills */
+    public void beforeDrain(Supplier<CompletableFuture<?>> closePublishers) {
+        beforeDrain = closePublishers;
+    }
+
+    /** Completes when the flow may detach. */
+    public CompletableFuture<?> beginDrain(String name) {
+        draining.add(name);
+        return beforeDrain.get();
+    }
+
+    public void endDrain(String name) {
+        draining.remove(name);
+    }
+
+    public boolean isDraining(String name) {
+        return draining.contains(name);
+    }
+
+    public boolean isAnyDraining() {
+        return !draining.isEmpty();
     }
 }

@@ -11,6 +11,11 @@ public interface PublishTarget {
     /** False if messages of this topic have to wait, as for a bridge that still runs with its earlier filters. */
     boolean takes(String topic);
 
+    /** Whether it rejects messages only because it has given up waiting for its receiver. */
+    default boolean isUnreachable() {
+        return false;
+    }
+
     /**
      * Stores messages in the order of the calls. Completes, on any thread, when all are durable or skipped by a setting.
      *

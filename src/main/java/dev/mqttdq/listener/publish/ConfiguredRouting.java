@@ -1,6 +1,7 @@
 package dev.mqttdq.listener.publish;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
@@ -9,9 +10,13 @@ import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.ingress.direct.PublishTarget;
 import dev.mqttdq.ingress.session.stored.Selection;
+import dev.mqttdq.key.KeyEvaluationException;
+import dev.mqttdq.key.KeyExpression;
 import dev.mqttdq.key.Publisher;
+import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import dev.mqttdq.queues.registry.QueueDefinition;
@@ -47,6 +52,7 @@ public final class ConfiguredRouting implements Routing {
             Map<String, QueueDefinition> queues,
             Switch queuesEnabled,
             Map<Destination, Selection> selections,
+            List<TopicFilters> configuredFilters,
             boolean hasLocalBroker) {
 
         static Table of(Configuration configuration, Map<String, QueueDefinition> queues, Switch queuesEnabled) {
@@ -62,7 +68,16 @@ public final class ConfiguredRouting implements Routing {
                             new Destination(Destination.Kind.QUEUE, queue.name()), Selection.of(queue.topicFilter()));
                 }
             }
-            return new Table(configuration, queues, queuesEnabled, selections, configuration.hasLocalBroker(all));
+            List<TopicFilters> filters = Stream.concat(
+                            configuration.bridges().values().stream()
+                                    .filter(bridge -> bridge.source().isListener())
+                                    .map(BridgeSettings::filterTopic),
+                            all.stream()
+                                    .filter(queue -> configuration.isListener(queue.sourceName()))
+                                    .map(queue -> new TopicFilters(List.of(queue.topicFilter()))))
+                    .toList();
+            return new Table(
+                    configuration, queues, queuesEnabled, selections, filters, configuration.hasLocalBroker(all));
         }
 
         /** The registry gets a declared queue only after the configuration is active. */
@@ -125,6 +140,61 @@ public final class ConfiguredRouting implements Routing {
             }
         });
         return found.isEmpty() && current.hasLocalBroker ? List.of(Destination.LOCAL_BROKER) : found;
+    }
+
+    @Override
+    public boolean isSkipped(String topic) {
+        Table current = table();
+        // Checked again, because a reload may have enabled the bridge since the caller found no destination.
+        return !current.hasLocalBroker
+                && current.configuredFilters.stream().anyMatch(filter -> filter.matches(topic))
+                && current.selections.values().stream().noneMatch(selection -> selection.takes(topic));
+    }
+
+    @Override
+    public boolean mayReject(Destination destination, Supplier<InboundPublish> publish) {
+        return switch (destination.kind()) {
+            case BRIDGE -> false;
+            case BROKER -> true;
+            case QUEUE -> {
+                QueueDefinition queue = table().queues.get(destination.name());
+                yield queue == null || lacksKey(queue.settings().keyExpression(), publish);
+            }
+        };
+    }
+
+    private boolean lacksKey(@Nullable KeyExpression key, Supplier<InboundPublish> publish) {
+        try {
+            if (key != null) {
+                key.evaluate(publish.get().message(0), identityProperties(), "id");
+            }
+            return false;
+        } catch (KeyEvaluationException e) {
+            // The queue counts and logs the cause when it gets the message.
+            return true;
+        }
+    }
+
+    @Override
+    public List<Destination> draining() {
+        if (!sources.isAnyDraining()) {
+            return List.of();
+        }
+        return table().selections.keySet().stream()
+                .filter(destination -> destination.kind() == Destination.Kind.BRIDGE
+                        ? sources.isDraining(destination.name())
+                        : !instances.haveOwners()
+                                && sources.isDraining(ListenerSources.nameOfQueue(destination.name())))
+                .toList();
+    }
+
+    @Override
+    public boolean acceptsClients() {
+        Table current = table();
+        if (current.selections.isEmpty()) {
+            return true;
+        }
+        return !sources.isStandby() && (!current.queues.isEmpty() || draining().size() < current.selections.size());
     }
 
     @Override
@@ -192,8 +262,8 @@ public final class ConfiguredRouting implements Routing {
     }
 
     @Override
-    public void reportUnrouted(String topic) {
-        sources.unrouted(topic, nanoTime.getAsLong());
+    public ListenerSources sources() {
+        return sources;
     }
 
     @Override

@@ -4,8 +4,10 @@ import dev.mqttdq.ingress.direct.BatchResult;
 import dev.mqttdq.ingress.direct.PublishTarget;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionSettings;
+import dev.mqttdq.mqtt.PublishExchange;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
@@ -34,16 +36,23 @@ import org.jspecify.annotations.Nullable;
  * Forwards messages in order to the local broker, or to the listener of the peer that stores them. They are only in
  * memory here, so their publisher is acknowledged after the receiver has acknowledged them. Those in flight at a
  * reconnect are sent again. Its state belongs to its loop; any thread may call {@link #store} and {@link #close}.
+ *
+ * <p>All clients share the connection to the broker. After the broker has closed it, the messages that were in flight are
+ * resent one at a time, so that only the poison message is rejected.
  */
 final class Forwarder implements PublishTarget, ConnectionListener<PublishingConnection> {
 
-    private static final int MAX_ATTEMPTS = 3;
+    /** A publisher's later acknowledgements wait behind a forwarded message, so the broker gets no longer than this. */
+    private static final Duration BROKER_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final int MAX_CLOSES_ALONE = 3;
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
     private final EventLoop loop;
     private final SupervisedConnection session;
     private final BooleanSupplier isCurrent;
     private final boolean toPeer;
+    private final PoisonMessages poison;
 
     /** The {@link PublishBudget} bounds it. */
     private final Deque<Entry> waiting = new ArrayDeque<>();
@@ -52,21 +61,34 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     private volatile @Nullable PublishingConnection connection;
     private int window;
 
+    /** The last response, or the last time at which the broker was connected and owed none. */
+    private long responsiveAtNanos;
+
+    private volatile boolean unreachable;
+
     /** Guarded by this, so that no batch reaches the loop after its last task. */
     private boolean closed;
 
     private static final class Entry {
 
-        final OutboundPublish publish;
+        final InboundPublish received;
         final BatchResult result;
         final int index;
-        int attempts;
+        boolean suspect;
+        int closesAlone;
+        boolean completed;
 
         Entry(InboundPublish received, BatchResult result, int index) {
-            publish = new OutboundPublish(
-                    received.topic(), received.payload(), received.qos(), received.retain(), received.properties());
+            this.received = received;
             this.result = result;
             this.index = index;
+        }
+
+        void complete(boolean accepted) {
+            if (!completed) {
+                completed = true;
+                result.complete(index, accepted);
+            }
         }
     }
 
@@ -74,6 +96,8 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     Forwarder(ConnectionSettings settings, BooleanSupplier isCurrent, Network network, LongSupplier nanoTime) {
         this.isCurrent = isCurrent;
         toPeer = !settings.broker().isLocal();
+        poison = new PoisonMessages(nanoTime);
+        responsiveAtNanos = nanoTime.getAsLong();
         Network.IoThread ioThread = network.nextIoThread();
         loop = ioThread.loopOfBridge("queue-listener", "publisher", nanoTime);
         session = SupervisedConnection.publishing(
@@ -81,7 +105,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
                 loop,
                 ioThread,
                 () -> settings,
-                new BackOff(Duration.ofSeconds(1), BackOff.STEADY, network.random()),
+                new BackOff(Duration.ofMillis(100), BackOff.STEADY, network.random()),
                 this);
         loop.execute(() -> {
             session.start();
@@ -90,11 +114,30 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     }
 
     private void check() {
-        if (isCurrent.getAsBoolean()) {
-            loop.schedule(CHECK_INTERVAL, this::check);
-        } else {
+        if (!isCurrent.getAsBoolean()) {
             close();
+            return;
         }
+        loop.schedule(CHECK_INTERVAL, this::check);
+        poison.expire();
+        if (connection != null && inFlight.isEmpty()) {
+            responsive();
+        } else if (!toPeer && loop.nanoTime() - responsiveAtNanos >= BROKER_TIMEOUT.toNanos()) {
+            unreachable = true;
+            Stream.concat(inFlight.stream(), waiting.stream()).forEach(entry -> entry.complete(false));
+            // Those in flight stay until a response or a close shows the state of the connection.
+            waiting.clear();
+        }
+    }
+
+    private void responsive() {
+        responsiveAtNanos = loop.nanoTime();
+        unreachable = false;
+    }
+
+    @Override
+    public boolean isUnreachable() {
+        return unreachable;
     }
 
     /** Messages for an unreachable peer stay with the listener, because another instance may take over. */
@@ -111,7 +154,13 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         BatchResult result = new BatchResult(publishes.size());
         loop.execute(() -> {
             for (int i = 0; i < publishes.size(); i++) {
-                waiting.add(new Entry(publishes.get(i), result, i));
+                Entry entry = new Entry(publishes.get(i), result, i);
+                entry.suspect = !toPeer && PoisonMessages.hasDisallowedCharacters(entry.received);
+                if (unreachable) {
+                    entry.complete(false);
+                } else {
+                    waiting.add(entry);
+                }
             }
             send();
         });
@@ -120,12 +169,38 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
 
     private void send() {
         PublishingConnection open = connection;
-        while (open != null && !waiting.isEmpty() && inFlight.size() < window) {
-            Entry next = waiting.remove();
-            inFlight.add(next);
-            next.attempts++;
-            open.publish(next.publish, refusal -> loop.execute(() -> answered(next, refusal)));
+        if (open == null) {
+            return;
         }
+        boolean sentQos0 = false;
+        while (!waiting.isEmpty() && hasRoomFor(waiting.element())) {
+            Entry next = waiting.remove();
+            InboundPublish message = next.received;
+            if (poison.contains(message)) {
+                next.complete(false);
+                continue;
+            }
+            inFlight.add(next);
+            sentQos0 |= message.qos() == Qos.AT_MOST_ONCE;
+            open.publish(
+                    new OutboundPublish(
+                            message.topic(), message.payload(), message.qos(), message.retain(), message.properties()),
+                    // A peer's PINGRESP confirms nothing, because a listener under backpressure sends it unrequested.
+                    toPeer ? new PublishExchange() : new PublishExchange(() -> {}),
+                    false,
+                    refusal -> loop.execute(() -> answered(next, refusal)));
+        }
+        if (sentQos0 && !toPeer) {
+            open.confirmQos0();
+        }
+    }
+
+    /** The broker's Receive Maximum does not apply to QoS 0. */
+    private boolean hasRoomFor(Entry next) {
+        return inFlight.isEmpty()
+                || (!next.suspect
+                        && !inFlight.iterator().next().suspect
+                        && (inFlight.size() < window || next.received.qos() == Qos.AT_MOST_ONCE));
     }
 
     private void answered(Entry entry, @Nullable RemoteException refusal) {
@@ -135,7 +210,8 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
             close();
         } else if (inFlight.remove(entry)) {
             session.proved();
-            entry.result.complete(entry.index, refusal == null);
+            responsive();
+            entry.complete(refusal == null);
             send();
         }
     }
@@ -144,6 +220,9 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     public void connected(PublishingConnection accepted, Connack connack) {
         window = connack.receiveMaximum();
         connection = accepted;
+        if (waiting.isEmpty()) {
+            responsive();
+        }
         send();
     }
 
@@ -153,12 +232,13 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         List<Entry> again = new ArrayList<>(inFlight);
         inFlight.clear();
         Collections.reverse(again);
+        boolean mayBePoison = !toPeer && reason.isHangUp();
         for (Entry entry : again) {
-            // All clients share this connection, so a message on which the broker closes it must not be retried for
-            // ever.
-            if (!toPeer && entry.attempts >= MAX_ATTEMPTS) {
-                entry.result.complete(entry.index, false);
-            } else {
+            entry.suspect |= mayBePoison;
+            if (mayBePoison && again.size() == 1 && ++entry.closesAlone >= MAX_CLOSES_ALONE) {
+                poison.add(entry.received);
+                entry.complete(false);
+            } else if (!entry.completed) {
                 waiting.addFirst(entry);
             }
         }

@@ -1,13 +1,22 @@
 package dev.mqttdq.listener.publish;
 
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the memory of all publishes between the sockets and storage. A client may always queue for room for one
- * message, and gets more only within an equal share. Large packets have their own part, because they reserve it for as
- * long as their transfer takes. Confined to the listener's thread.
+ * Bounds the heap of all publishes between the sockets and storage. Confined to the listener's thread.
+ *
+ * <p>Messages with the same destinations form a lane. A lane may hold only as much as it leaves free, so a blocked
+ * destination never uses up a pool. Within a lane, clients get equal shares and are served in order.
+ *
+ * <p>Large packets have their own pool, and are charged as their bytes arrive. One may grow only while all the rest of
+ * it would fit. That is the banker's algorithm: some upload can always finish, so they cannot deadlock.
  */
 public final class PublishBudget {
 
@@ -17,133 +26,161 @@ public final class PublishBudget {
     /** More would not make one client faster. */
     private static final long MAX_SHARE_BYTES = 2L << 20;
 
+    /** Beside other uploads, one leaves up to this multiple of its size free, so that smaller packets can pass. */
+    private static final int UPLOAD_HEADROOM = 4;
+
+    /** Larger wills have lanes of their own, so that they cannot keep ordinary devices from connecting. */
+    private static final int ORDINARY_WILL_BYTES = 2_048;
+
+    private record WillLane(List<Destination> route, boolean ordinary) {}
+
     private final int smallPacketBytes;
     private final Pool small;
     private final Pool large;
+    private final Pool wills;
 
+    /** @param totalBytes for publishes; wills get as much again */
     public PublishBudget(long totalBytes, int smallPacketBytes) {
         this.smallPacketBytes = smallPacketBytes;
-        small = new Pool(totalBytes / 3);
-        large = new Pool(totalBytes - totalBytes / 3);
+        small = new Pool(totalBytes / 3, false);
+        large = new Pool(totalBytes - totalBytes / 3, true);
+        wills = new Pool(totalBytes, false);
     }
 
-    /** @param onRoom runs when a refused reservation may succeed */
-    public Account newAccount(Runnable onRoom) {
-        return new Account(onRoom);
+    /**
+     * Opens a reservation that holds nothing until {@link Reservation#acquire}. The caller must release it.
+     *
+     * @param client identifies the client over all its connections
+     * @param decodingBytes the most that the decoded message can take beyond its packet
+     * @param onRoom runs when a request that had to wait is granted; must not call the budget
+     */
+    public Reservation open(
+            Object client, List<Destination> route, int packetBytes, int decodingBytes, Runnable onRoom) {
+        Pool pool = packetBytes <= smallPacketBytes && decodingBytes <= smallPacketBytes ? small : large;
+        return new Reservation(
+                pool.lane(route).share(client), route, packetBytes, decodingBytes + OVERHEAD_BYTES, onRoom);
+    }
+
+    public boolean hasRoomForWill(List<Destination> route, int bytes) {
+        Lane lane = wills.lanes.get(new WillLane(route, bytes <= ORDINARY_WILL_BYTES));
+        return lane == null || lane.fitsWhole(bytes);
+    }
+
+    /** Charges a will from its CONNECT until it is stored. Check {@link #hasRoomForWill} first. */
+    public Reservation reserveWill(List<Destination> route, int bytes) {
+        Lane lane = wills.lane(new WillLane(route, bytes <= ORDINARY_WILL_BYTES));
+        Reservation reservation = new Reservation(lane.share(this), route, bytes, 0, () -> {});
+        reservation.hold(bytes);
+        return reservation;
     }
 
     public long usedBytes() {
-        return small.usedBytes + large.usedBytes;
+        return small.usedBytes + large.usedBytes + wills.usedBytes;
     }
 
     private static final class Pool {
 
         final long limitBytes;
-
-        /** The shares that hold nothing and wait, longest first. */
-        final Set<Share> waiting = new LinkedHashSet<>();
-
+        final boolean incremental;
+        final Map<Object, Lane> lanes = new LinkedHashMap<>();
         long usedBytes;
-        int holders;
 
-        Pool(long limitBytes) {
+        Pool(long limitBytes, boolean incremental) {
             this.limitBytes = limitBytes;
+            this.incremental = incremental;
+        }
+
+        Lane lane(Object key) {
+            return lanes.computeIfAbsent(key, any -> new Lane(this, key));
+        }
+
+        void grantWaiting() {
+            lanes.values().forEach(Lane::grantWaiting);
+        }
+    }
+
+    private static final class Lane {
+
+        final Pool pool;
+        final Object key;
+        final Map<Object, Share> shares = new HashMap<>();
+        final Set<Reservation> waiting = new LinkedHashSet<>();
+        long usedBytes;
+
+        /** The part that waits for the destinations, and not for a client. */
+        long decodedBytes;
+
+        Lane(Pool pool, Object key) {
+            this.pool = pool;
+            this.key = key;
+        }
+
+        Share share(Object client) {
+            return shares.computeIfAbsent(client, any -> new Share(this, client));
+        }
+
+        /** An empty lane may overdraw the pool by one message. The configuration bounds the number of lanes. */
+        boolean fitsWhole(long bytes) {
+            return usedBytes == 0 || usedBytes + bytes <= pool.limitBytes - pool.usedBytes;
+        }
+
+        boolean fits(Reservation request) {
+            return pool.incremental ? fitsUpload(request, decodedBytes) : fitsWhole(request.claimBytes);
+        }
+
+        /** @param unstoredBytes how much of {@link #decodedBytes} to count */
+        private boolean fitsUpload(Reservation upload, long unstoredBytes) {
+            long others = pool.usedBytes - upload.heldBytes - decodedBytes + unstoredBytes;
+            long otherUploads = usedBytes - decodedBytes - upload.heldBytes;
+            long headroom = unstoredBytes + Math.min(otherUploads, UPLOAD_HEADROOM * upload.claimBytes);
+            return others == 0 || others + upload.claimBytes + headroom <= pool.limitBytes;
+        }
+
+        /** A request that only waits for storage keeps its turn. One that waits for other uploads is overtaken. */
+        void grantWaiting() {
+            if (waiting.isEmpty()) {
+                return;
+            }
+            for (Iterator<Reservation> requests = waiting.iterator(); requests.hasNext(); ) {
+                Reservation request = requests.next();
+                if (fits(request)) {
+                    requests.remove();
+                    request.hold(request.wantedBytes);
+                    request.onRoom.run();
+                } else if (!pool.incremental || fitsUpload(request, 0)) {
+                    return;
+                }
+            }
+        }
+    }
+
+    /** One client's part of a lane. */
+    private static final class Share {
+
+        final Lane lane;
+        final Object client;
+        int reservations;
+        long usedBytes;
+
+        /** Waits for the client's own earlier messages. */
+        @Nullable
+        Reservation deferred;
+
+        Share(Lane lane, Object client) {
+            this.lane = lane;
+            this.client = client;
         }
 
         boolean fits(long bytes) {
-            return usedBytes == 0 || usedBytes + bytes <= limitBytes;
+            return usedBytes == 0
+                    || usedBytes + bytes <= Math.min(MAX_SHARE_BYTES, lane.pool.limitBytes / 2 / lane.shares.size());
         }
 
-        boolean isTurnOf(Share share) {
-            return waiting.isEmpty() || waiting.iterator().next() == share;
-        }
-
-        void wakeNext() {
-            Share next = waiting.isEmpty() ? null : waiting.iterator().next();
-            if (next != null && fits(next.wantedBytes)) {
-                next.wake();
+        void queueDeferred() {
+            if (deferred != null && fits(deferred.claimBytes)) {
+                lane.waiting.add(deferred);
+                deferred = null;
             }
-        }
-    }
-
-    private static final class Share {
-
-        final Pool pool;
-        final Runnable onRoom;
-        long heldBytes;
-
-        /** 0 unless a reservation was refused since the last wake-up. */
-        long wantedBytes;
-
-        Share(Pool pool, Runnable onRoom) {
-            this.pool = pool;
-            this.onRoom = onRoom;
-        }
-
-        @Nullable
-        Reservation reserve(long bytes) {
-            // Half of the pool is left for first messages, so that a stuck bridge does not block the others.
-            boolean withinShare = heldBytes == 0
-                    || heldBytes + bytes <= Math.min(MAX_SHARE_BYTES, pool.limitBytes / 2 / pool.holders)
-                            && pool.usedBytes < pool.limitBytes / 2;
-            if (withinShare && pool.isTurnOf(this) && pool.fits(bytes)) {
-                Reservation reservation = new Reservation(this, bytes);
-                stopWaiting();
-                return reservation;
-            }
-            wantedBytes = bytes;
-            if (heldBytes == 0) {
-                pool.waiting.add(this);
-            } else {
-                stopWaiting();
-            }
-            return null;
-        }
-
-        void stopWaiting() {
-            if (pool.waiting.remove(this)) {
-                pool.wakeNext();
-            }
-        }
-
-        void add(long bytes) {
-            pool.holders += Long.signum(heldBytes + bytes) - Long.signum(heldBytes);
-            heldBytes += bytes;
-            pool.usedBytes += bytes;
-        }
-
-        void wake() {
-            if (wantedBytes > 0) {
-                wantedBytes = 0;
-                onRoom.run();
-            }
-        }
-    }
-
-    /** The memory of one client, over all its connections. */
-    public final class Account {
-
-        private final Share ofSmall;
-        private final Share ofLarge;
-
-        private Account(Runnable onRoom) {
-            ofSmall = new Share(small, onRoom);
-            ofLarge = new Share(large, onRoom);
-        }
-
-        /** Null if there is no room. The caller must then retry when notified, or {@link #stopWaiting}. */
-        public @Nullable Reservation reserve(int packetBytes) {
-            return (packetBytes > smallPacketBytes ? ofLarge : ofSmall).reserve((long) packetBytes + OVERHEAD_BYTES);
-        }
-
-        /** A will is in memory already and cannot wait, so it may overdraw the budget. Null beyond that. */
-        public @Nullable Reservation reserveForWill() {
-            return small.usedBytes < 2 * small.limitBytes ? new Reservation(ofSmall, OVERHEAD_BYTES) : null;
-        }
-
-        public void stopWaiting() {
-            ofSmall.stopWaiting();
-            ofLarge.stopWaiting();
         }
     }
 
@@ -151,26 +188,87 @@ public final class PublishBudget {
     public static final class Reservation {
 
         private final Share share;
-        private long bytes;
+        private final Lane lane;
+        private final List<Destination> route;
+        private final int packetBytes;
+        private final long claimBytes;
+        private final Runnable onRoom;
+        private long wantedBytes;
+        private long heldBytes;
+        private boolean decoded;
 
-        private Reservation(Share share, long bytes) {
+        private Reservation(Share share, List<Destination> route, int packetBytes, int extraBytes, Runnable onRoom) {
             this.share = share;
-            growTo(bytes);
+            this.route = route;
+            this.packetBytes = packetBytes;
+            this.onRoom = onRoom;
+            lane = share.lane;
+            claimBytes = (long) packetBytes + extraBytes;
+            share.reservations++;
         }
 
-        /** Decoded, a message with many properties is larger than its packet. */
-        void growTo(long actualBytes) {
-            if (actualBytes > bytes) {
-                share.add(actualBytes - bytes);
-                bytes = actualBytes;
+        /** The destinations that it is charged to. */
+        public List<Destination> route() {
+            return route;
+        }
+
+        /** Requests room for the first bytes of the packet. After false, repeat the call when notified. */
+        public boolean acquire(int bytes) {
+            wantedBytes = bytes < packetBytes ? bytes : claimBytes;
+            if (heldBytes >= wantedBytes) {
+                return true;
+            }
+            if (heldBytes == 0 && !share.fits(claimBytes) && !lane.waiting.contains(this)) {
+                share.deferred = this;
+                return false;
+            }
+            share.deferred = null;
+            if (lane.waiting.isEmpty() && lane.fits(this)) {
+                hold(wantedBytes);
+            } else {
+                lane.waiting.add(this);
+                lane.grantWaiting();
+            }
+            return heldBytes >= wantedBytes;
+        }
+
+        /** Replaces the estimate by the size of the decoded message. Call it once. */
+        void decoded(long weight) {
+            long estimate = heldBytes;
+            hold(Math.min(estimate, weight + OVERHEAD_BYTES));
+            decoded = true;
+            lane.decodedBytes += heldBytes;
+            if (heldBytes < estimate) {
+                lane.pool.grantWaiting();
             }
         }
 
+        private void hold(long bytes) {
+            long more = bytes - heldBytes;
+            heldBytes = bytes;
+            share.usedBytes += more;
+            lane.usedBytes += more;
+            lane.pool.usedBytes += more;
+        }
+
+        /** Also withdraws a request that waits. Call it once. */
         public void release() {
-            share.add(-bytes);
-            bytes = 0;
-            share.pool.wakeNext();
-            share.wake();
+            if (decoded) {
+                lane.decodedBytes -= heldBytes;
+            } else if (equals(share.deferred)) {
+                share.deferred = null;
+            } else {
+                lane.waiting.remove(this);
+            }
+            hold(0);
+            if (--share.reservations == 0) {
+                lane.shares.remove(share.client);
+            }
+            if (lane.shares.isEmpty()) {
+                lane.pool.lanes.remove(lane.key);
+            }
+            share.queueDeferred();
+            lane.pool.grantWaiting();
         }
     }
 }

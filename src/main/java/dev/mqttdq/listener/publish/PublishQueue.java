@@ -25,6 +25,9 @@ public final class PublishQueue {
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(50);
 
+    /** Far below the largest record of any heap. */
+    private static final int ALWAYS_STORABLE_BYTES = 1 << 20;
+
     /** The client, as far as its queue concerns it. */
     public interface Owner {
 
@@ -37,8 +40,15 @@ public final class PublishQueue {
         /** Closes the connection, which makes the client send its unacknowledged messages again. */
         void requestResend(String cause);
 
-        /** A message is not stored. {@code FAILED} is only reported if the client will not send it again. */
-        void notStored(String topic, Outcome outcome);
+        /**
+         * A message is not stored. {@code FAILED} is only reported if the client will not send it again.
+         *
+         * @param closes whether this refusal closes the connection
+         */
+        void notStored(String topic, PublishRefusal refusal, boolean closes);
+
+        /** A message is acknowledged and not stored, as a setting demands. */
+        void skipped();
     }
 
     private static final class Entry {
@@ -46,17 +56,21 @@ public final class PublishQueue {
         final InboundPublish publish;
         final Reservation memory;
         final Publication publication = new Publication();
+        final long sequence;
+        final boolean closesIfRefused;
         int destinationsLeft;
         boolean accepted;
         boolean failed;
 
-        Entry(InboundPublish publish, Reservation memory) {
+        Entry(InboundPublish publish, Reservation memory, long sequence, boolean closesIfRefused) {
             this.publish = publish;
             this.memory = memory;
+            this.sequence = sequence;
+            this.closesIfRefused = closesIfRefused;
         }
 
         /** Neither a will nor a QoS 0 message has a packet ID. */
-        boolean isResent() {
+        boolean willBeResent() {
             return publish.packetId() != 0;
         }
     }
@@ -71,6 +85,15 @@ public final class PublishQueue {
 
     /** The targets that have had batches since none was in flight. */
     private final Map<Destination, PublishTarget> inUse = new LinkedHashMap<>(2);
+
+    /** A message in flight whose rejection would close the connection. Later ones wait for its outcome. */
+    private @Nullable Entry barrier;
+
+    private long nextSequence;
+    private long firstOfConnection;
+
+    /** The message at which the connection will close. Storing later ones would duplicate them at each reconnect. */
+    private long refusedSequence = Long.MAX_VALUE;
 
     private int batchesInFlight;
     private int unstored;
@@ -96,17 +119,54 @@ public final class PublishQueue {
         this.maxWait = maxWait;
     }
 
-    /** Takes over the reservation. Call {@link #flush} after the last message of a read. */
-    public Publication add(InboundPublish publish, Reservation memory, boolean allowed) {
-        Entry entry = new Entry(publish, memory);
+    public List<Destination> destinations(String topic) {
+        return fixed == null ? routing.destinations(topic) : List.of(fixed);
+    }
+
+    /**
+     * The destinations to charge for the next message. Behind a message that is held up, they are those of that message.
+     * Otherwise the clients of a blocked destination could use up the memory of healthy ones.
+     */
+    public List<Destination> routeToCharge(String topic) {
+        List<Destination> own = destinations(topic);
+        Entry last = waiting.isEmpty() ? barrier : waiting.getLast();
+        if (last == null || last.memory.route().equals(own)) {
+            return own;
+        }
+        List<Destination> ahead = destinations(last.publish.topic());
+        boolean heldUp = barrier != null
+                || !ahead.equals(last.memory.route())
+                || isBarrier(last, ahead)
+                || !ahead.stream().allMatch(one -> takes(routing.target(one, fixed == null), last.publish.topic()));
+        return heldUp ? last.memory.route() : own;
+    }
+
+    /**
+     * Takes over the reservation. Call {@link #flush} after the last message of a read.
+     *
+     * @param closesIfRefused whether the client can only learn of a refusal by a close, and then sends the message again
+     */
+    public Publication add(InboundPublish publish, Reservation memory, boolean allowed, boolean closesIfRefused) {
+        Entry entry = new Entry(publish, memory, nextSequence++, closesIfRefused);
         unstored++;
-        if (allowed) {
-            memory.growTo(publish.message(0).weight());
+        if (isBehindRefusal(entry)) {
+            fail(entry);
+        } else if (allowed) {
+            memory.decoded(publish.message(0).weight());
             waiting.add(entry);
         } else {
-            complete(entry, Outcome.DENIED);
+            refuse(entry, PublishRefusal.DENIED);
         }
         return entry.publication;
+    }
+
+    private boolean isBehindRefusal(Entry entry) {
+        return entry.sequence > refusedSequence && entry.willBeResent();
+    }
+
+    /** Whether a message has not been handed to its destinations yet. */
+    public boolean hasUndispatched() {
+        return !waiting.isEmpty();
     }
 
     /** The number of messages without an outcome. */
@@ -138,20 +198,28 @@ public final class PublishQueue {
         Map<Destination, List<Entry>> batches = new LinkedHashMap<>(2);
         Destination unavailable = null;
         while (!waiting.isEmpty()) {
-            String topic = waiting.element().publish.topic();
-            List<Destination> destinations = fixed == null ? routing.destinations(topic) : List.of(fixed);
-            unavailable = firstUnavailable(destinations, topic);
+            Entry next = waiting.element();
+            if (isBehindRefusal(next)) {
+                fail(waiting.remove());
+                continue;
+            }
+            List<Destination> destinations = destinations(next.publish.topic());
+            if (waitsForBarrier(next, destinations)) {
+                break;
+            }
+            unavailable = firstUnavailable(destinations, next.publish.topic());
             if (unavailable != null) {
                 break;
             }
             retries = 0;
-            Entry next = waiting.remove();
+            waiting.remove();
             next.destinationsLeft = destinations.size();
             destinations.forEach(one ->
                     batches.computeIfAbsent(one, any -> new ArrayList<>()).add(next));
             if (destinations.isEmpty()) {
-                routing.reportUnrouted(topic);
-                complete(next, Outcome.UNROUTED);
+                completeUnrouted(next);
+            } else if (isBarrier(next, destinations)) {
+                barrier = next;
             }
         }
         batches.forEach(this::store);
@@ -160,10 +228,44 @@ public final class PublishQueue {
         }
     }
 
+    private boolean isBarrier(Entry entry, List<Destination> destinations) {
+        if (!entry.closesIfRefused) {
+            return false;
+        }
+        for (Destination destination : destinations) {
+            if (!routing.mayReject(destination, () -> owner.prepare(entry.publish, destination))) {
+                return entry.publish.payload().length > ALWAYS_STORABLE_BYTES;
+            }
+        }
+        return !destinations.isEmpty();
+    }
+
+    /** A broker decides by topic and size, so it would reject a follower that is no smaller as well. */
+    private boolean waitsForBarrier(Entry next, List<Destination> destinations) {
+        return barrier != null
+                && next.willBeResent()
+                && !(destinations.contains(Destination.LOCAL_BROKER)
+                        && next.publish.topic().equals(barrier.publish.topic())
+                        && next.publish.payload().length >= barrier.publish.payload().length);
+    }
+
+    private void completeUnrouted(Entry entry) {
+        if (routing.isSkipped(entry.publish.topic())) {
+            complete(entry, Outcome.ACCEPTED);
+            owner.skipped();
+        } else {
+            refuse(entry, PublishRefusal.UNROUTED);
+        }
+    }
+
+    private static boolean takes(@Nullable PublishTarget target, String topic) {
+        return target != null && target.takes(topic);
+    }
+
     private @Nullable Destination firstUnavailable(List<Destination> destinations, String topic) {
         for (Destination destination : destinations) {
             PublishTarget target = inUse.computeIfAbsent(destination, one -> routing.target(one, fixed == null));
-            if (target == null || !target.takes(topic)) {
+            if (!takes(target, topic)) {
                 return destination;
             }
         }
@@ -179,8 +281,8 @@ public final class PublishQueue {
             retryScheduled = false;
             if (!waiting.isEmpty() && ++retries >= maxWait.dividedBy(RETRY_INTERVAL)) {
                 retries = 0;
-                // An instance has chosen the destination, which may have moved for good.
-                failWaiting(entry -> fixed != null);
+                // Neither a drained destination nor one that an instance has chosen may ever return.
+                failWaiting(entry -> fixed != null || routing.draining().contains(unavailable));
                 owner.requestResend(unavailable + " has not been available for " + maxWait.toSeconds() + " s");
             }
             flush();
@@ -208,7 +310,7 @@ public final class PublishQueue {
                 entry.publication.complete(Outcome.FAILED);
             }
             if (entry.destinationsLeft == 0) {
-                complete(entry, outcomeOf(entry));
+                completeStored(entry, destination);
             }
         }
         if (failure != null) {
@@ -219,25 +321,49 @@ public final class PublishQueue {
     }
 
     /** Rejecting what one destination has stored would make the client fill that one with duplicates. */
-    private static Outcome outcomeOf(Entry entry) {
+    private void completeStored(Entry entry, Destination last) {
         if (entry.failed) {
-            return Outcome.FAILED;
+            fail(entry);
+        } else if (entry.accepted) {
+            complete(entry, Outcome.ACCEPTED);
+        } else if (Objects.requireNonNull(inUse.get(last)).isUnreachable()) {
+            refuse(entry, PublishRefusal.BROKER_UNREACHABLE);
+        } else {
+            refuse(entry, PublishRefusal.rejectedBy(last));
         }
-        return entry.accepted ? Outcome.ACCEPTED : Outcome.REJECTED;
+    }
+
+    private void fail(Entry entry) {
+        complete(entry, Outcome.FAILED);
+        if (!entry.willBeResent()) {
+            owner.notStored(entry.publish.topic(), PublishRefusal.UNAVAILABLE, false);
+        }
+    }
+
+    private void refuse(Entry entry, PublishRefusal refusal) {
+        boolean closes = entry.closesIfRefused && entry.sequence >= firstOfConnection;
+        if (closes) {
+            refusedSequence = Math.min(refusedSequence, entry.sequence);
+        }
+        complete(entry, refusal.outcome());
+        owner.notStored(entry.publish.topic(), refusal, closes);
     }
 
     private void complete(Entry entry, Outcome outcome) {
         unstored--;
         entry.publication.complete(outcome);
         entry.memory.release();
-        if (outcome != Outcome.ACCEPTED && !(outcome == Outcome.FAILED && entry.isResent())) {
-            owner.notStored(entry.publish.topic(), outcome);
+        if (entry.equals(barrier)) {
+            barrier = null;
         }
     }
 
     /** Drops the waiting messages that the client sends again. */
     public void connectionClosed() {
-        failWaiting(Entry::isResent);
+        failWaiting(Entry::willBeResent);
+        firstOfConnection = nextSequence;
+        refusedSequence = Long.MAX_VALUE;
+        barrier = null;
     }
 
     /** Drops all waiting messages, at shutdown. */
@@ -248,6 +374,6 @@ public final class PublishQueue {
     private void failWaiting(Predicate<Entry> which) {
         List<Entry> failed = waiting.stream().filter(which).toList();
         waiting.removeIf(which);
-        failed.forEach(entry -> complete(entry, Outcome.FAILED));
+        failed.forEach(this::fail);
     }
 }

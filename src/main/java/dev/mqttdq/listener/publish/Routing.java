@@ -1,8 +1,11 @@
 package dev.mqttdq.listener.publish;
 
+import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.ingress.direct.PublishTarget;
 import dev.mqttdq.key.Publisher;
+import dev.mqttdq.mqtt.packet.InboundPublish;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Where published messages go. Called on the listener's thread, and never blocks. */
@@ -19,13 +22,25 @@ public interface Routing {
     @Nullable
     PublishTarget target(Destination destination, boolean mayRelay);
 
+    /** Whether a topic has no destination only because a setting excludes it or disables its bridge or queue. */
+    boolean isSkipped(String topic);
+
+    /** False if the destination is known to accept this message. */
+    boolean mayReject(Destination destination, Supplier<InboundPublish> publish);
+
+    /** The destinations that are being drained, unless another instance takes their messages from this one. */
+    List<Destination> draining();
+
+    /** False in standby, and during a drain that leaves nothing to publish to or consume. */
+    boolean acceptsClients();
+
     int maxPacketBytes();
 
     /** The user properties in which queues expect the identity of a publisher. */
     Publisher identityProperties();
 
-    /** Shows in the status that a message had no destination. */
-    void reportUnrouted(String topic);
+    /** Connects the listener with the status and the drain of its destinations. Any thread may call. */
+    ListenerSources sources();
 
     /** Shows in the status whether clients can connect. Any thread may call. */
     void reportPort(boolean open, @Nullable String problem);

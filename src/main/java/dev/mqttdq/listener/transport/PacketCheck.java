@@ -17,7 +17,10 @@ import java.util.Set;
 public final class PacketCheck {
 
     /** Decoded, a user property takes up to 40 times its size. */
-    private static final int MAX_USER_PROPERTIES = 10_000;
+    static final int MAX_USER_PROPERTIES = 10_000;
+
+    /** No budget covers a CONNECT while it waits for its password check. */
+    private static final int MAX_CONNECT_USER_PROPERTIES = 128;
 
     private static final int MQTT_5 = 5;
     private static final int USER_PROPERTY = 0x26;
@@ -70,6 +73,10 @@ public final class PacketCheck {
     private int level;
 
     PacketCheck() {}
+
+    boolean isMqtt5() {
+        return level == MQTT_5;
+    }
 
     /** @param first the packet's first byte */
     void check(int first, ByteBuf body) throws Refused {
@@ -192,7 +199,9 @@ public final class PacketCheck {
     }
 
     private void topic(String topic) throws Refused {
-        require(!topic.isEmpty() && topic.indexOf('#') < 0 && topic.indexOf('+') < 0, "no topic name (3.3.2.1)");
+        require(
+                !topic.isEmpty() && topic.indexOf('#') < 0 && topic.indexOf('+') < 0,
+                "the topic is empty or contains + or # (3.3.2.1)");
     }
 
     private void subscribe(ByteBuf in) throws Refused {
@@ -244,10 +253,11 @@ public final class PacketCheck {
         }
         ByteBuf properties = in.readSlice(number(in));
         int userProperties = 0;
+        int limit = place == Place.CONNECT || place == Place.WILL ? MAX_CONNECT_USER_PROPERTIES : MAX_USER_PROPERTIES;
         while (properties.isReadable()) {
             int id = number(properties);
-            if (id == USER_PROPERTY && ++userProperties > MAX_USER_PROPERTIES) {
-                throw tooLarge("more than " + MAX_USER_PROPERTIES + " user properties");
+            if (id == USER_PROPERTY && ++userProperties > limit) {
+                throw tooLarge("more than " + limit + " user properties");
             }
             if (id != USER_PROPERTY && !place.properties.contains(id)) {
                 throw malformed("property " + id + " is not allowed in this packet (2.2.2.2)");

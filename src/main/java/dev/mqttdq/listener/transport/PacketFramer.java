@@ -8,8 +8,10 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.mqtt.MqttMessageFactory;
 import io.netty.handler.codec.mqtt.MqttMessageType;
-import io.netty.util.ReferenceCountUtil;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,17 +25,25 @@ public final class PacketFramer extends ByteToMessageDecoder {
 
         int maxPacketBytes();
 
-        /** Reserves memory for the next PUBLISH. After false, nothing is read until {@link PacketFramer#resume}. */
-        boolean reserve(int packetBytes);
+        /**
+         * Reserves memory for the first bytes of a PUBLISH, and is called again as a large one grows. After false,
+         * nothing is read until {@link PacketFramer#resume}.
+         */
+        boolean reserve(PublishHeader publish, int bytes);
     }
+
+    private static final int CHUNK_BYTES = 16 << 10;
 
     private final int smallBytes;
     private final PacketCheck check = new PacketCheck();
     private @Nullable ChannelHandlerContext context;
     private @Nullable Gate gate;
 
+    /** The PUBLISH that is being read, or that was refused. */
+    private @Nullable PublishHeader publish;
+
     /** Collects a large PUBLISH on the heap, where its memory is reserved. */
-    private @Nullable ByteBuf large;
+    private @Nullable Deque<ByteBuf> large;
 
     private int largeHeaderBytes;
     private long largeBytesRead;
@@ -74,12 +84,17 @@ public final class PacketFramer extends ByteToMessageDecoder {
     /** Reads and ignores the rest, so that closing does not reset the connection. */
     public void discard() {
         discarding = true;
-        releaseLarge();
+        large = null;
         resume();
     }
 
     public boolean isPaused() {
         return paused;
+    }
+
+    /** The PUBLISH that is incomplete, waits for memory or was refused; null if there is none. */
+    public @Nullable PublishHeader currentPublish() {
+        return publish;
     }
 
     public boolean isReadingLargePacket() {
@@ -127,7 +142,7 @@ public final class PacketFramer extends ByteToMessageDecoder {
             } else if (held || paused) {
                 pause(ctx);
             } else if (large != null) {
-                collect(large, in, out);
+                collect(ctx, large, in, out);
             } else if (leftToCodec || !begun && !isType(in, MqttMessageType.CONNECT)) {
                 leaveToCodec(in, out);
             } else {
@@ -175,44 +190,71 @@ public final class PacketFramer extends ByteToMessageDecoder {
         if (isLarge && publishes == null) {
             throw check.tooLarge("packet too large");
         }
-        if (isLarge && publishes != null && size > publishes.maxPacketBytes()) {
-            throw check.tooLarge("a PUBLISH of " + size + " bytes exceeds local.max_packet_size, which is "
-                    + publishes.maxPacketBytes());
-        }
         if (!isLarge && in.readableBytes() < size) {
             return;
         }
-        if (publishes != null && !publishes.reserve(size)) {
-            pause(ctx);
-        } else if (isLarge) {
+        if (publishes != null && !admit(ctx, in, publishes, headerBytes, length)) {
+            return;
+        }
+        if (isLarge) {
             largeHeaderBytes = headerBytes;
-            large = Unpooled.buffer(size, size);
-            collect(large, in, out);
+            large = new ArrayDeque<>();
+            collect(ctx, large, in, out);
         } else {
             check.check(in.getUnsignedByte(start), in.slice(start + headerBytes, length));
             begun = true;
+            publish = null;
             out.add(in.readRetainedSlice(size));
         }
     }
 
-    private void collect(ByteBuf packet, ByteBuf in, List<Object> out) throws PacketCheck.Refused {
-        int bytes = Math.min(in.readableBytes(), packet.writableBytes());
-        packet.writeBytes(in, bytes);
+    /** Returns false while the topic is incomplete or there is no memory. */
+    private boolean admit(ChannelHandlerContext ctx, ByteBuf in, Gate publishes, int headerBytes, int length)
+            throws PacketCheck.Refused {
+        int size = headerBytes + length;
+        int available = Math.min(length, in.readableBytes() - headerBytes);
+        boolean isLarge = length > smallBytes;
+        boolean tooLarge = isLarge && size > publishes.maxPacketBytes();
+        publish = PublishHeader.peek(
+                in.getUnsignedByte(in.readerIndex()),
+                in.slice(in.readerIndex() + headerBytes, available),
+                size,
+                check.isMqtt5(),
+                tooLarge || available >= Math.min(length, smallBytes));
+        if (tooLarge) {
+            throw check.tooLarge("a PUBLISH of " + size + " bytes exceeds local.max_packet_size, which is "
+                    + publishes.maxPacketBytes());
+        }
+        if (publish != null && !isLarge && !publishes.reserve(publish, size)) {
+            pause(ctx);
+            return false;
+        }
+        return publish != null;
+    }
+
+    private void collect(ChannelHandlerContext ctx, Deque<ByteBuf> chunks, ByteBuf in, List<Object> out)
+            throws PacketCheck.Refused {
+        PublishHeader header = Objects.requireNonNull(publish);
+        if (chunks.isEmpty() || !chunks.getLast().isWritable()) {
+            int collected = chunks.size() * CHUNK_BYTES;
+            int next = Math.min(CHUNK_BYTES, header.packetBytes() - collected);
+            if (!Objects.requireNonNull(gate).reserve(header, collected + next)) {
+                pause(ctx);
+                return;
+            }
+            // A wrapped array needs no release if the packet is abandoned.
+            chunks.add(Unpooled.wrappedBuffer(new byte[next]).clear());
+        }
+        ByteBuf chunk = chunks.getLast();
+        int bytes = Math.min(in.readableBytes(), chunk.writableBytes());
+        chunk.writeBytes(in, bytes);
         largeBytesRead += bytes;
-        if (!packet.isWritable()) {
+        if (!chunk.isWritable() && chunks.size() * CHUNK_BYTES >= header.packetBytes()) {
+            ByteBuf packet = Unpooled.wrappedBuffer(chunks.toArray(ByteBuf[]::new));
             check.check(packet.getUnsignedByte(0), packet.slice().skipBytes(largeHeaderBytes));
             large = null;
+            publish = null;
             out.add(packet);
         }
-    }
-
-    private void releaseLarge() {
-        ReferenceCountUtil.release(large);
-        large = null;
-    }
-
-    @Override
-    protected void handlerRemoved0(ChannelHandlerContext ctx) {
-        releaseLarge();
     }
 }

@@ -11,6 +11,7 @@ import dev.mqttdq.store.disk.file.DiskCatalog;
 import dev.mqttdq.testkit.OneInstance;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,5 +81,28 @@ class ConfiguredRoutingTest {
         assertThat(destinations()).containsExactly("bridge up");
         apply("");
         assertThat(destinations()).containsExactly("bridge up", "queue audit");
+    }
+
+    @Test
+    void aSettingSkipsExcludedTopicsAndThoseOfADisabledBridge() {
+        load("bridges.up.exclude_topic = [\"devices/debug\"]");
+        assertThat(Stream.of("devices/debug", "devices/1", "typo").filter(routing::isSkipped))
+                .containsExactly("devices/debug");
+
+        load("bridges.up.enable = false");
+        assertThat(Stream.of("devices/1", "typo").filter(routing::isSkipped)).containsExactly("devices/1");
+    }
+
+    @Test
+    void clientsAreRefusedInStandbyAndWhileADrainLeavesThemNothingToDo() {
+        routing.sources().setStandby(true);
+        assertThat(routing.acceptsClients()).isFalse();
+        routing.sources().setStandby(false);
+        assertThat(routing.acceptsClients()).isTrue();
+
+        routing.sources().beginDrain("up").join();
+        assertThat(routing.acceptsClients()).isFalse();
+        apply(AUDIT);
+        assertThat(routing.acceptsClients()).isTrue();
     }
 }

@@ -76,11 +76,10 @@ class SharedBatchesTest {
 
     private void read(List<String> topics) {
         PublishQueue queue = new PublishQueue(routing, shared, loop, new Client(), null, Duration.ofSeconds(30));
-        PublishBudget.Account memory = budget.newAccount(() -> {});
         for (String topic : topics) {
             InboundPublish publish = new InboundPublish(
                     1, topic, new byte[0], Qos.AT_LEAST_ONCE, false, false, MessageProperties.NONE, List.of(), null);
-            publications.add(queue.add(publish, memory.reserve(10), true));
+            publications.add(queue.add(publish, budget.open(queue, List.of(), 10, 0, () -> {}), true, false));
         }
         shared.flushAfterThisTurn(queue);
     }
@@ -101,6 +100,9 @@ class SharedBatchesTest {
         }
 
         @Override
-        public void notStored(String topic, Outcome outcome) {}
+        public void notStored(String topic, PublishRefusal refusal, boolean closes) {}
+
+        @Override
+        public void skipped() {}
     }
 }

@@ -49,7 +49,8 @@ class FramingTest {
             }
 
             @Override
-            public boolean reserve(int packetBytes) {
+            public boolean reserve(PublishHeader publish, int bytes) {
+                assertThat(publish.topic()).isEqualTo("t");
                 return random.nextBoolean();
             }
         });

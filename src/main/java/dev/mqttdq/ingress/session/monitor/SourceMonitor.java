@@ -28,7 +28,7 @@ public final class SourceMonitor {
         BROKER_DROPS(true),
         BROKER_QUEUE_FULL(true),
         MESSAGE_DISCARDED(true),
-        PUBLISH_REFUSED(false),
+        CLIENT_REFUSED(false),
         BATCH_LOST(true),
         RECEIPT_FAILED(true),
         SHARED_SUBSCRIPTION_UNVERIFIED(false),
@@ -132,16 +132,12 @@ public final class SourceMonitor {
         show(Kind.LOSS_UNOBSERVABLE, false, message, advice);
     }
 
-    /** Shows that nothing took a message at the listener, which logs it. Null clears that. */
-    public void publishRefused(@Nullable String topic) {
-        if (topic == null) {
-            clear(Kind.PUBLISH_REFUSED);
+    /** Shows a refusal at the listener, which logs it. Null clears that. */
+    public synchronized void clientRefused(@Nullable SourceWarning refusal) {
+        if (refusal == null) {
+            clear(Kind.CLIENT_REFUSED);
         } else {
-            show(
-                    Kind.PUBLISH_REFUSED,
-                    true,
-                    "the listener refused a message for " + Printable.of(topic) + ", which no bridge or queue takes",
-                    "Add the topic to a filter with source = listener, set local.server, or deny it in the listener's rules");
+            raised.put(Kind.CLIENT_REFUSED, new Raised(refusal, nanoTime.getAsLong()));
         }
     }
 

@@ -1,9 +1,9 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.transport;
 
 import java.util.concurrent.TimeUnit;
 
 /** Counts messages, and estimates their rate over the last ten seconds. Not thread-safe. */
-final class MessageRate {
+public final class MessageRate {
 
     private static final int PERIOD_SECONDS = 10;
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(PERIOD_SECONDS);
@@ -13,17 +13,17 @@ final class MessageRate {
     private long inPeriod;
     private long inPreviousPeriod;
 
-    void count(long nowNanos) {
+    public void count(long nowNanos) {
         advance(nowNanos);
         total++;
         inPeriod++;
     }
 
-    long total() {
+    public long total() {
         return total;
     }
 
-    double perSecond(long nowNanos) {
+    public double perSecond(long nowNanos) {
         advance(nowNanos);
         double shareOfPrevious = 1 - (double) Math.floorMod(nowNanos, PERIOD_NANOS) / PERIOD_NANOS;
         return (double) Math.round(inPeriod + inPreviousPeriod * shareOfPrevious) / PERIOD_SECONDS;

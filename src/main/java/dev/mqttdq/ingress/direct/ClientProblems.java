@@ -1,0 +1,54 @@
+package dev.mqttdq.ingress.direct;
+
+import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The recent problems of the listener's authenticated clients, for the status. Thread-safe. */
+public final class ClientProblems {
+
+    public static final String PUBLISH_REFUSED = "publish_refused";
+    public static final String PUBLISH_WAITING = "publish_waiting";
+    public static final String SUBSCRIPTION_REFUSED = "subscription_refused";
+
+    private static final long VISIBLE_NANOS = Duration.ofMinutes(5).toNanos();
+
+    /** For each group, so that a common problem cannot hide another. */
+    private static final int MAX_CLIENTS = 5;
+
+    private record Group(String kind, boolean degraded) {}
+
+    private record Problem(SourceWarning warning, long atNanos) {}
+
+    /** Each by client, oldest first. */
+    private final Map<Group, Map<String, Problem>> groups =
+            new TreeMap<>(Comparator.comparing(Group::kind).thenComparing(Group::degraded));
+
+    public static boolean isRefusal(SourceWarning warning) {
+        return warning.kind().equals(PUBLISH_REFUSED) || warning.kind().equals(SUBSCRIPTION_REFUSED);
+    }
+
+    public synchronized void add(String client, SourceWarning warning, long nowNanos) {
+        Map<String, Problem> group =
+                groups.computeIfAbsent(new Group(warning.kind(), warning.degraded()), any -> new LinkedHashMap<>());
+        group.remove(client);
+        group.put(client, new Problem(warning, nowNanos));
+        if (group.size() > MAX_CLIENTS) {
+            group.remove(group.keySet().iterator().next());
+        }
+    }
+
+    /** Refused publishes first, and the latest first within each kind. */
+    public synchronized List<SourceWarning> recent(long nowNanos) {
+        return groups.values().stream()
+                .flatMap(group -> group.values().stream()
+                        .filter(problem -> nowNanos - problem.atNanos < VISIBLE_NANOS)
+                        .sorted(Comparator.comparingLong(problem -> nowNanos - problem.atNanos)))
+                .map(Problem::warning)
+                .toList();
+    }
+}

@@ -1,0 +1,102 @@
+package dev.mqttdq.listener;
+
+import dev.mqttdq.listener.publish.Destination;
+import dev.mqttdq.listener.publish.PublishBudget;
+import dev.mqttdq.listener.publish.Routing;
+import dev.mqttdq.loop.TaskLoop;
+import dev.mqttdq.mqtt.packet.InboundPublish;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps publishers away while this instance could not store their messages or wills: during a drain, a shutdown or the
+ * standby, and if there is no memory for a will. Confined to the listener's thread, except where a method says otherwise.
+ */
+final class PublisherGate {
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+
+    /** A destination that is not running must not hold up the others. */
+    private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(2);
+
+    private final Sessions sessions;
+    private final Routing routing;
+    private final PublishBudget budget;
+    private final TaskLoop loop;
+    private boolean shuttingDown;
+
+    PublisherGate(Sessions sessions, Routing routing, PublishBudget budget, TaskLoop loop) {
+        this.sessions = sessions;
+        this.routing = routing;
+        this.budget = budget;
+        this.loop = loop;
+    }
+
+    /** Null if an authenticated client may connect. */
+    @Nullable
+    Refusal refusal(ClientName name, ConnectRequest request) {
+        if (name.isInstance()) {
+            return null;
+        }
+        if (shuttingDown) {
+            return Refusal.SHUTTING_DOWN;
+        }
+        Session known = sessions.find(name);
+        if (!routing.acceptsClients() || (known != null && known.awaitsEndOfDrain())) {
+            return Refusal.DRAINING_OR_IN_STANDBY;
+        }
+        InboundPublish will = request.will();
+        boolean fits = will == null
+                || budget.hasRoomForWill(
+                        routing.destinations(will.topic()), will.message(0).weight());
+        return fits ? null : Refusal.NO_MEMORY_FOR_WILL;
+    }
+
+    /** Completes when the draining destinations have received the last messages and wills. Any thread may call. */
+    CompletableFuture<?> closeForDrain() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        loop.execute(() -> {
+            List<Destination> draining = routing.draining();
+            if (draining.isEmpty()) {
+                done.complete(null);
+            } else {
+                close(draining::contains, done);
+            }
+        });
+        return done;
+    }
+
+    /** The same for all bridges and queues. The local broker stays reachable until the end. Any thread may call. */
+    CompletableFuture<?> closeForShutdown() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        loop.execute(() -> {
+            if (shuttingDown) {
+                done.complete(null);
+            } else {
+                shuttingDown = true;
+                close(destination -> !destination.equals(Destination.LOCAL_BROKER), done);
+            }
+        });
+        return done;
+    }
+
+    private void close(Predicate<Destination> stopping, CompletableFuture<Void> done) {
+        List<Session> all = sessions.all();
+        all.forEach(session -> session.leave(stopping));
+        awaitHandover(all, loop.nanoTime() + HANDOVER_TIMEOUT.toNanos(), done);
+    }
+
+    private void awaitHandover(List<Session> closed, long deadlineNanos, CompletableFuture<Void> done) {
+        List<Session> left = closed.stream()
+                .filter(session -> session.publishes().hasUndispatched())
+                .toList();
+        if (left.isEmpty() || loop.nanoTime() - deadlineNanos >= 0) {
+            done.complete(null);
+        } else {
+            loop.schedule(POLL_INTERVAL, () -> awaitHandover(left, deadlineNanos, done));
+        }
+    }
+}

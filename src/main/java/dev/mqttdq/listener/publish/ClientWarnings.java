@@ -1,0 +1,28 @@
+package dev.mqttdq.listener.publish;
+
+import dev.mqttdq.config.RuntimeWarnings;
+import dev.mqttdq.ingress.direct.ClientProblems;
+import dev.mqttdq.lifecycle.Flows;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.springframework.stereotype.Component;
+
+/** Lists the problems of clients in the instance's status, which also works if the listener feeds no bridge. */
+@Component
+final class ClientWarnings implements RuntimeWarnings {
+
+    private final ClientProblems problems;
+    private final LongSupplier nanoTime;
+
+    ClientWarnings(Flows flows, LongSupplier nanoTime) {
+        problems = flows.listenerSources().problems();
+        this.nanoTime = nanoTime;
+    }
+
+    @Override
+    public List<String> warnings() {
+        return problems.recent(nanoTime.getAsLong()).stream()
+                .map(problem -> problem.message() + ". " + problem.advice())
+                .toList();
+    }
+}

@@ -1,0 +1,57 @@
+package dev.mqttdq.listener.publish;
+
+import dev.mqttdq.listener.publish.Publication.Outcome;
+
+/** Why a published message is not stored, and what the operator can do about it. */
+public record PublishRefusal(Outcome outcome, String reason, String advice) {
+
+    static final PublishRefusal DENIED = new PublishRefusal(
+            Outcome.DENIED,
+            "denied by the listener's ACL rules",
+            "Allow the topic in listener.rules with publish = true, or change the client's topic");
+
+    static final PublishRefusal UNROUTED = new PublishRefusal(
+            Outcome.UNROUTED,
+            "no bridge or queue takes this topic, and there is no local broker",
+            "Add the topic to a filter with source = listener, or set local.server");
+
+    static final PublishRefusal BROKER_UNREACHABLE = new PublishRefusal(
+            Outcome.REJECTED,
+            "no bridge or queue takes this topic, and the local broker is unreachable",
+            "Start the broker at local.server, or add the topic to a filter with source = listener");
+
+    public static final PublishRefusal UNAVAILABLE = new PublishRefusal(
+            Outcome.FAILED,
+            "its destination was not available, and a will or QoS 0 message is not sent again",
+            "Check the status of its bridge or queue, and publish with QoS 1");
+
+    static PublishRefusal rejectedBy(Destination destination) {
+        return switch (destination.kind()) {
+            case BROKER ->
+                new PublishRefusal(
+                        Outcome.REJECTED,
+                        "the local broker rejected it, or closes the connection on receiving it",
+                        "Check the broker's log, ACL rules and size limit, and the topic for control characters");
+            case QUEUE ->
+                new PublishRefusal(
+                        Outcome.REJECTED,
+                        "it has no key in " + destination + ", or is too large for it",
+                        "Correct the queue's key_expression or the message; the log has the cause");
+            case BRIDGE ->
+                new PublishRefusal(
+                        Outcome.REJECTED,
+                        "it is too large for " + destination,
+                        "Raise the heap size, or send smaller messages");
+        };
+    }
+
+    /** For a packet that is not decoded. */
+    public static PublishRefusal invalid(String reason, boolean tooLarge) {
+        return new PublishRefusal(
+                Outcome.REJECTED,
+                reason,
+                tooLarge
+                        ? "Send smaller messages, or raise local.max_packet_size and the heap size"
+                        : "Correct the client");
+    }
+}
