@@ -4,12 +4,14 @@ import dev.mqttdq.config.NameChange;
 import dev.mqttdq.config.NameChange.Answer;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.file.JsonStateFile;
+import dev.mqttdq.message.Printable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -33,6 +35,8 @@ public final class SiteIdentity {
     private final JsonStateFile<Stored> file;
     private final SiteId id;
     private final Use use;
+    private final Supplier<HostName> hostName;
+    private final boolean inheritsName;
     private Stored state;
 
     /** How the data directory is used. */
@@ -62,6 +66,7 @@ public final class SiteIdentity {
     public SiteIdentity(Path dataDir, @Nullable String configured, Supplier<HostName> hostName, Use use) {
         this.dataDir = dataDir;
         this.use = use;
+        this.hostName = hostName;
         file = new JsonStateFile<>(dataDir.resolve("site.json"), VERSION, Stored.class);
         id = new SiteId(dataDir, use != Use.COMMAND);
         Stored last = use == Use.SHARED_STORAGE || !Files.isReadable(dataDir)
@@ -69,23 +74,25 @@ public final class SiteIdentity {
                 : file.read().orElse(null);
         if (configured != null) {
             state = next(last, configured, null);
+            inheritsName = false;
         } else {
             HostName host = hostName.get();
             state = next(last, nameFor(host, last), host.name());
+            inheritsName = host.resemblesContainer() && !state.name().equals(host.name());
         }
     }
 
     private String nameFor(HostName host, @Nullable Stored last) {
         if (last != null) {
-            return host.name().equals(last.host()) || HostName.isGenerated(host.name()) ? last.name() : host.name();
+            return host.name().equals(last.host()) || host.isGenerated(host.name()) ? last.name() : host.name();
         }
         boolean isUpgrade = hasSessions() || Files.exists(dataDir.resolve("mqttdq.mark"));
         if (isUpgrade && !host.resolves()) {
             return HostName.UNKNOWN;
         }
         // An upgrade re-creates a container, so only release 0.5.0's record of the first name can keep its topics.
-        return use != Use.SHARED_STORAGE && HostName.isGenerated(host.name())
-                ? id.firstNode().filter(HostName::isGenerated).orElse(host.name())
+        return use != Use.SHARED_STORAGE && host.isGenerated(host.name())
+                ? id.firstNode().filter(host::isGenerated).orElse(host.name())
                 : host.name();
     }
 
@@ -96,7 +103,8 @@ public final class SiteIdentity {
         }
         if (last == null) {
             return id.firstNode()
-                    .filter(first -> !first.equals(name.strip()) && !HostName.isGenerated(first))
+                    .filter(first ->
+                            !first.equals(name.strip()) && !hostName.get().isGenerated(first))
                     .map(first -> new Stored(name, host, null, new NameChange(first, Answer.PENDING, true)))
                     .orElse(unchanged);
         }
@@ -116,6 +124,16 @@ public final class SiteIdentity {
 
     public synchronized String name() {
         return state.name();
+    }
+
+    /** Present if release 0.6.0 gave this machine the name of another. The name stays, because the sessions use it. */
+    public synchronized Optional<String> inheritedNameWarning() {
+        return inheritsName
+                ? Optional.of(
+                        "the node name '" + Printable.of(name())
+                                + "' comes from the data directory, not from this host, so"
+                                + " clones share it and their client IDs; set MQTT_DQ_NODE_NAME to a name that only this site has")
+                : Optional.empty();
     }
 
     /** Whether other sites probably have this name too. */

@@ -21,9 +21,11 @@ class SiteIdentityTest {
     @TempDir
     private Path data;
 
+    private boolean inContainer = true;
+
     private SiteIdentity start(@Nullable String configured, String host, boolean resolves) {
-        SiteIdentity site =
-                new SiteIdentity(data, configured, () -> new HostName(host, resolves), SiteIdentity.Use.SERVICE);
+        SiteIdentity site = new SiteIdentity(
+                data, configured, () -> new HostName(host, resolves, inContainer), SiteIdentity.Use.SERVICE);
         site.save();
         return site;
     }
@@ -46,6 +48,33 @@ class SiteIdentityTest {
         assertThat(later.name()).isEqualTo(first);
         assertThat(later.change()).isNull();
         assertThat(id(later)).isEqualTo(id);
+    }
+
+    @Test
+    void aCloneThatIsNamedAfterItsMacAddressIsAnotherSite() {
+        inContainer = false;
+        String id = id(start(null, "b827eb000001", true));
+
+        SiteIdentity clone = start(null, "b827eb000002", true);
+
+        assertThat(clone.name()).isEqualTo("b827eb000002");
+        assertThat(clone.change()).isEqualTo(new NameChange("b827eb000001", Answer.PENDING, false));
+        assertThat(id(clone)).isNotEqualTo(id);
+        assertThat(clone.inheritedNameWarning()).isEmpty();
+    }
+
+    @Test
+    void aCloneThatWasTakenForAContainerKeepsItsSessionsAndWarns() {
+        String id = id(start(null, "b827eb000001", true));
+        assertThat(start(null, "b827eb000002", true).inheritedNameWarning()).isEmpty();
+        inContainer = false;
+
+        SiteIdentity upgraded = start(null, "b827eb000002", true);
+
+        assertThat(upgraded.name()).isEqualTo("b827eb000001");
+        assertThat(upgraded.change()).isNull();
+        assertThat(id(upgraded)).isEqualTo(id);
+        assertThat(upgraded.inheritedNameWarning()).get().asString().contains("MQTT_DQ_NODE_NAME");
     }
 
     @Test
