@@ -68,8 +68,10 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     }
 
     void reconfigure(QueueDefinition next) {
+        boolean sameFilter =
+                next.settings().topicFilter().equals(definition.settings().topicFilter());
         definition = next;
-        whereItRuns(MessageQueue::reconfigure);
+        whereItRuns(sameFilter ? MessageQueue::reconfigure : MessageQueue::renewSession);
     }
 
     void renewSession(CommonQueueSettings next) {

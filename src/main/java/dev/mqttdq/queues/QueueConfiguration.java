@@ -22,7 +22,8 @@ class QueueConfiguration {
 
     @Bean
     QueueRegistry queueRegistry(ActiveConfiguration configurations, Catalog catalog) {
-        return QueueRegistry.open(catalog, configurations.current().queues());
+        Configuration configuration = configurations.current();
+        return QueueRegistry.open(catalog, configuration.queues(), configuration.templates());
     }
 
     @Bean

@@ -3,7 +3,6 @@ package dev.mqttdq.queues;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
-import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.validation.SourceRules;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
@@ -29,8 +28,8 @@ final class QueueDefinitions {
         this.queues = queues;
     }
 
-    void configure(MessageQueuesSettings settings) {
-        registry.configured(settings);
+    void configure(Configuration configuration) {
+        registry.configured(configuration.queues(), configuration.templates());
         registry.all().forEach(this::apply);
     }
 

@@ -142,7 +142,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     protected void follow(Configuration before, Configuration now) {
-        definitions.configure(now.queues());
+        definitions.configure(now);
         renewChangedSessions();
     }
 

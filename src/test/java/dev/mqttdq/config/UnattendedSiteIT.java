@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.util.FileSystemUtils;
 
@@ -128,6 +129,37 @@ class UnattendedSiteIT {
                 valve.awaitDistinct(5);
                 assertThat(service.json("/status").has("config_warnings")).isFalse();
             }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"copied, 0", "renamed, 3"})
+    void aDeclaredQueueFollowsTheName(String answer, int inherited) {
+        String queue = "listener.enabled = false\n"
+                + "queues.declare.jobs { source = cloud, topic_filter = \"commands/${node}/#\", is_lastvalue = false }";
+        try (ServiceProcess original = started(site("plant-7", "data", queue))) {
+            original.queues().awaitConnected("jobs");
+            command("plant-7", 1, "valve");
+            original.queues().await("jobs", counts -> counts.messages() == 1);
+            original.terminate();
+        }
+        command("plant-7", 3, "valve");
+
+        ServiceProcess.Builder site = site("plant-8", "data", queue);
+        try (ServiceProcess service = started(site)) {
+            assertThat(Commands.run(service, "queues", "show", "jobs")).contains("commands/plant-8/#");
+            String output = Commands.run(service, "site", answer);
+            if (answer.equals("copied")) {
+                assertThat(output).containsPattern("queue jobs +1\\n").contains("To remove them");
+            }
+            service.queues().await("jobs", counts -> counts.messages() == 1 + inherited);
+            service.queues().awaitConnected("jobs");
+            service.terminate();
+        }
+        command("plant-7", 5, "valve");
+        command("plant-8", 2, "pump");
+        try (ServiceProcess service = started(site)) {
+            service.queues().await("jobs", counts -> counts.messages() == 3 + inherited);
         }
     }
 

@@ -1,9 +1,11 @@
 package dev.mqttdq.queues.registry;
 
+import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
 import dev.mqttdq.queues.registry.RegistryFile.Content;
 import dev.mqttdq.store.StorageException;
@@ -17,6 +19,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +34,8 @@ import org.slf4j.LoggerFactory;
  * queue that another names in {@code renamed_from} continues under the new name. An API-created queue that is declared later becomes a
  * declared one. If the configuration has another filter or last-value flag than the existing queue of that name, the queue stays unchanged,
  * and {@link #problems} reports it.
+ *
+ * <p>A declared filter with {@link SitePlaceholders} follows the site when that is renamed or copied.
  *
  * <p>Options set through the API override the configured ones until both are equal again.
  *
@@ -62,7 +69,20 @@ public final class QueueRegistry {
     /** Whether the shared registry reflects the whole configuration. */
     private boolean reconciled;
 
+    /** See {@link Configuration#templates}. */
+    private Map<String, Object> templates;
+
     public QueueRegistry(Catalog catalog, String key, MessageQueuesSettings configured, Supplier<String> ids) {
+        this(catalog, key, configured, Map.of(), ids);
+    }
+
+    private QueueRegistry(
+            Catalog catalog,
+            String key,
+            MessageQueuesSettings configured,
+            Map<String, Object> templates,
+            Supplier<String> ids) {
+        this.templates = templates;
         this.file = new RegistryFile(catalog, key);
         this.ids = ids;
         this.configured = configured;
@@ -75,11 +95,17 @@ public final class QueueRegistry {
 
     /** Loads the registry; nothing is written until there is something to store. */
     public static QueueRegistry open(Catalog catalog, MessageQueuesSettings configured) {
+        return open(catalog, configured, Map.of());
+    }
+
+    /** @param templates see {@link Configuration#templates} */
+    public static QueueRegistry open(Catalog catalog, MessageQueuesSettings configured, Map<String, Object> templates) {
         // The ID must be valid as a directory name, and in a client ID for an old broker.
         return new QueueRegistry(
                 catalog,
                 KEY,
                 configured,
+                templates,
                 () -> UUID.randomUUID().toString().replace("-", "").substring(0, 16));
     }
 
@@ -238,6 +264,12 @@ public final class QueueRegistry {
         }
     }
 
+    /** The same for filters that may name the site. */
+    public void configured(MessageQueuesSettings settings, Map<String, Object> written) {
+        templates = written;
+        configured(settings);
+    }
+
     /**
      * Reloads a shared registry and applies the configuration to it; false if that failed.
      *
@@ -342,9 +374,20 @@ public final class QueueRegistry {
     }
 
     /** The wanted settings, or the current ones if the existing queue cannot be changed to them. */
-    private static MessageQueueSettings fitting(
+    private MessageQueueSettings fitting(
             MessageQueueSettings wanted, MessageQueueSettings own, List<String> conflicts) {
         if (own.topicFilter().equals(wanted.topicFilter()) && own.lastValue() == wanted.lastValue()) {
+            return wanted;
+        }
+        if (own.lastValue() == wanted.lastValue()
+                && templates.get(SettingsTree.item("queues.declare", wanted.name()) + ".topic_filter")
+                        instanceof String template
+                && isOfAnySite(own.topicFilter().value(), template)) {
+            log.info(
+                    "Queue {}: its topic filter follows the site from {} to {}",
+                    wanted.name(),
+                    own.topicFilter().value(),
+                    wanted.topicFilter().value());
             return wanted;
         }
         conflicts.add("Queue %s is declared with topic_filter %s and is_lastvalue %s but exists with %s and %s, which"
@@ -356,6 +399,13 @@ public final class QueueRegistry {
                                 own.lastValue())
                 + " cannot be changed: remove the declaration, delete the queue, and declare it again");
         return own;
+    }
+
+    /** The former name is not required, because a copy of a copy no longer knows it. */
+    private static boolean isOfAnySite(String filter, String template) {
+        String[] literals = template.replace(SitePlaceholders.SITE_ID, SitePlaceholders.NODE)
+                .split(Pattern.quote(SitePlaceholders.NODE), -1);
+        return filter.matches(Stream.of(literals).map(Pattern::quote).collect(Collectors.joining("[^+#]+")));
     }
 
     /** Stores the unsaved changes; returns false if that fails again. */
