@@ -3,13 +3,18 @@ package dev.mqttdq.config.binding;
 import dev.mqttdq.config.binding.Setting.Form;
 import dev.mqttdq.config.settings.EngineSettings;
 import jakarta.validation.constraints.Pattern;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +26,16 @@ import org.jspecify.annotations.Nullable;
 public final class SettingsTree {
 
     private final Findings findings;
+    private final Map<?, ?> root;
 
-    private SettingsTree(Findings findings) {
+    /** The keys that lead to the current value, as they are written. */
+    private final Deque<String> position = new ArrayDeque<>();
+
+    /** The position that first set each setting. */
+    private final Map<String, List<String>> firstPositions = new HashMap<>();
+
+    private SettingsTree(Map<?, ?> root, Findings findings) {
+        this.root = root;
         this.findings = findings;
     }
 
@@ -31,7 +44,7 @@ public final class SettingsTree {
         if (tree instanceof ParsedFile file) {
             file.warnings().forEach(findings::warn);
         }
-        new SettingsTree(findings).add(settings, "", tree, values, "");
+        new SettingsTree(tree, findings).add(settings, "", tree, values, "");
         return values;
     }
 
@@ -123,13 +136,14 @@ public final class SettingsTree {
         if (setting != null && setting.hasItems()) {
             addItems(setting, value, values, dotted(path, key));
         } else if (value instanceof Map<?, ?> map && !map.isEmpty()) {
-            map.forEach((below, one) ->
-                    add(settings, settings.withoutShortcut(dotted(name, String.valueOf(below))), one, values, path));
+            descend(
+                    map,
+                    (below, one) -> add(settings, settings.withoutShortcut(dotted(name, below)), one, values, path));
         } else if (setting != null) {
             // An option without settings still counts as present.
             Object plain = value instanceof Map<?, ?> || setting.form() == Form.OPTION && value == null ? "" : value;
-            if (plain != null && values.put(key, plain) != null) {
-                findings.refuse(dotted(path, key), "is set more than once, here as '" + name + "'");
+            if (plain != null) {
+                requireOnce(dotted(path, key), values.put(key, plain) != null);
             }
         } else if (!settings.isGroup(name)) {
             // Do not show the value: the key may be a mistyped password key.
@@ -154,6 +168,31 @@ public final class SettingsTree {
         } else if (!name.isEmpty()) {
             below(values, name);
         }
+    }
+
+    private void descend(Map<?, ?> map, BiConsumer<String, @Nullable Object> action) {
+        map.forEach((key, value) -> {
+            position.addLast(String.valueOf(key));
+            action.accept(String.valueOf(key), value);
+            position.removeLast();
+        });
+    }
+
+    private void requireOnce(String key, boolean isRepeated) {
+        List<String> here = List.copyOf(position);
+        List<String> first = firstPositions.computeIfAbsent(key, any -> here);
+        if (isRepeated) {
+            String places = Stream.of(first, here)
+                    .sorted(Comparator.comparingInt(this::lineOf))
+                    .map(path -> "as '" + Findings.shown(String.join(".", path)) + "'"
+                            + (lineOf(path) > 0 ? " on line " + lineOf(path) : ""))
+                    .collect(Collectors.joining(" and "));
+            findings.refuse(key, "is set more than once, " + places + "; keep one of them");
+        }
+    }
+
+    private int lineOf(List<String> path) {
+        return root instanceof ParsedFile file ? file.lineOf(path) : 0;
     }
 
     private static boolean accepts(Settings<?> settings, String key, @Nullable Object value) {
@@ -186,11 +225,11 @@ public final class SettingsTree {
                 add(below, "", section, uniform, path + "[" + sections.size() + "]");
                 sections.add(uniform);
             }
-            if (!sections.isEmpty() && values.put(setting.key(), sections) != null) {
-                findings.refuse(path, "is set more than once");
+            if (!sections.isEmpty()) {
+                requireOnce(path, values.put(setting.key(), sections) != null);
             }
         } else if (value instanceof Map<?, ?> items) {
-            items.forEach((name, item) -> addItem(setting, String.valueOf(name), item, values, path));
+            descend(items, (name, item) -> addItem(setting, name, item, values, path));
         } else if (!isEmpty(value)) {
             findings.refuse(path, setting.isList() ? "must be a list" : "must be a map");
         }
@@ -205,7 +244,9 @@ public final class SettingsTree {
             // The dots of a Kafka property belong to its name.
             parts.forEach((part, one) -> addItem(setting, dotted(name, String.valueOf(part)), one, values, path));
         } else if (setting.below() == null) {
-            below(values, setting.key()).put(name, Objects.requireNonNullElse(itself(item), ""));
+            Object value = Objects.requireNonNullElse(itself(item), "");
+            Object earlier = below(values, setting.key()).put(name, value);
+            requireOnce(item(path, name), root instanceof ParsedFile && earlier != null && !earlier.equals(value));
         } else if (!isEmpty(itself(item))
                 && !(itself(item) instanceof Map<?, ?>)
                 && setting.below().byKey().containsKey(setting.below().key(name))) {
