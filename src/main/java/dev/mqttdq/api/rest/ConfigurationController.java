@@ -15,6 +15,7 @@ import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.reload.ConfigurationWriter;
+import dev.mqttdq.config.reload.ConfigurationWriter.Mode;
 import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.response.ApiError;
@@ -68,6 +69,7 @@ class ConfigurationController {
             Collection<String> rebuilt,
             Collection<String> reconfigured,
             boolean queues,
+            List<String> removedSettings,
             List<String> notices) {}
 
     record Versions(List<Version> versions) {}
@@ -130,16 +132,18 @@ class ConfigurationController {
     ResponseEntity<ChangeResult> replace(
             InputStream body,
             @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
+            @RequestParam(defaultValue = "false") boolean merge,
             @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch)
             throws IOException {
         String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
         Optional<String> expected = expected(ifMatch);
-        return replace(text, dryRun, expected);
+        return replace(text, dryRun, expected, merge ? Mode.MERGE : Mode.REPLACE);
     }
 
-    private ResponseEntity<ChangeResult> replace(String text, boolean dryRun, Optional<String> expected) {
+    private ResponseEntity<ChangeResult> replace(String text, boolean dryRun, Optional<String> expected, Mode mode) {
         List<BridgeSnapshot> before = operations.bridges();
-        ConfigurationWriter.Change change = dryRun ? writer.preview(text, expected) : writer.write(text, expected);
+        ConfigurationWriter.Change change =
+                dryRun ? writer.preview(text, expected, mode) : writer.write(text, expected, mode);
         ConfigurationDiff diff = change.diff();
         RequestContextHolder.currentRequestAttributes()
                 .setAttribute(AuditLog.WHAT, "(" + diff + ")", RequestAttributes.SCOPE_REQUEST);
@@ -153,6 +157,7 @@ class ConfigurationController {
                 diff.bridges(Kind.REBUILD),
                 diff.bridges(Kind.SENDING_ONLY),
                 diff.queues(),
+                change.removed(),
                 Stream.concat(
                                 messagesOf(before, change),
                                 change.notices().stream().map(Notice::text))
@@ -182,7 +187,7 @@ class ConfigurationController {
             @PathVariable int version,
             @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
             @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch) {
-        return replace(text(version), dryRun, expected(ifMatch));
+        return replace(text(version), dryRun, expected(ifMatch), Mode.REPLACE);
     }
 
     private String text(int version) {

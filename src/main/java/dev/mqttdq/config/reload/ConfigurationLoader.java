@@ -106,6 +106,14 @@ public final class ConfigurationLoader {
         return "kafka".equalsIgnoreCase(resolve(engine)) ? SiteIdentity.Use.SHARED_STORAGE : SiteIdentity.Use.SERVICE;
     }
 
+    ConfigurationSource source() {
+        return versions.isPresent() ? new ConfigMapSource(this, versions.get()) : new FileSource(this);
+    }
+
+    ResourceCheck resources() {
+        return new ResourceCheck(environment);
+    }
+
     SiteIdentity site() {
         return site;
     }
@@ -166,7 +174,8 @@ public final class ConfigurationLoader {
      * @throws InvalidConfigurationException with all problems
      */
     public Configuration load() {
-        return versions.map(known -> load(known.newest())).orElseGet(() -> load(tree()));
+        return versions.map(known -> load(known.newest()))
+                .orElseGet(() -> load(configFile.map(ConfigFile::tree).orElse(Map.of())));
     }
 
     /** The configuration as it would be with this tree in the file. */
@@ -228,17 +237,6 @@ public final class ConfigurationLoader {
 
         findings.throwIfAny();
         return configuration.with(findings.notices());
-    }
-
-    /**
-     * The file's current content; empty if no file is configured.
-     *
-     * @throws InvalidConfigurationException if it cannot be read
-     */
-    Map<String, Object> tree() {
-        return versions.map(known -> tree(known.newest()))
-                .or(() -> configFile.map(ConfigFile::tree))
-                .orElse(Map.of());
     }
 
     Map<String, Object> tree(ConfigMapSnapshot snapshot) {

@@ -11,14 +11,11 @@ import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.reload.ConfigurationSource.Version;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.site.SiteIdentity;
 import dev.mqttdq.config.source.ConfigFile;
-import dev.mqttdq.config.source.ConfigFileFormats;
-import dev.mqttdq.config.source.ConfigMapSnapshot;
-import dev.mqttdq.config.source.ConfigMapVersions;
-import dev.mqttdq.config.source.LastGoodFile;
 import dev.mqttdq.config.value.Records;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,6 +63,7 @@ public final class ConfigurationService
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final ConfigurationLoader loader;
+    private final ConfigurationSource source;
     private final ScheduledExecutorService thread;
     private final InstantSource clock;
     private final List<ConfigurationListener> listeners = new CopyOnWriteArrayList<>();
@@ -89,6 +87,9 @@ public final class ConfigurationService
     /** Only on this service's thread. Holds the file's secrets and the names of its variables, but not their values. */
     private Map<String, Object> activeFile = Map.of();
 
+    /** The fingerprint of that content; null after a start from the last good version. */
+    private @Nullable String activeFingerprint;
+
     /**
      * Loads the first configuration.
      *
@@ -97,18 +98,24 @@ public final class ConfigurationService
      */
     public ConfigurationService(ConfigurationLoader loader, ScheduledExecutorService thread, InstantSource clock) {
         this.loader = loader;
+        source = loader.source();
         this.thread = thread;
         this.clock = clock;
         boolean allSourcesRead = loader.isComplete();
         Instant now = clock.instant();
         Reload first = new Reload(now, Reload.Outcome.APPLIED, List.of());
         Configuration loaded;
-        Optional<Map<String, Object>> lastGood = lastGoodTree();
-        lastGood.ifPresent(tree -> activeFile = SettingsTree.of(Settings.OF_FILE, tree, new Findings()));
+        Optional<Version> lastGood = lastGood();
+        lastGood.ifPresent(version -> activeFile = version.tree());
         try {
-            loaded = read();
+            Version newest = readNewest();
+            loaded = newest.load().get();
+            if (lastGood.isPresent() && !activeFile.equals(newest.tree())) {
+                rejectIfAny(regressions(lastGood.get(), loaded));
+            }
+            accept(newest, lastRead);
         } catch (InvalidConfigurationException e) {
-            loaded = fallBack(e, lastGood);
+            loaded = fallBack(e);
             // The operator has changed something since, so the fallback must not remove anything.
             allSourcesRead = false;
             first = new Reload(now, Reload.Outcome.REJECTED, e.problems());
@@ -117,8 +124,8 @@ public final class ConfigurationService
                     Problem.lines(e.problems()));
         }
         lastPolled = lastRead;
-        String source = loader.configFile().map(file -> file.path().toString()).orElse("environment");
-        state = new ConfigurationState(loaded, 1, source, now, first);
+        String origin = loader.configFile().map(file -> file.path().toString()).orElse("environment");
+        state = new ConfigurationState(loaded, 1, origin, now, first);
         loaded.notices().forEach(Notice::log);
         loaded.notes().forEach(note -> log.info("Note: {}", note));
         nameChange = loader.site().change();
@@ -137,36 +144,41 @@ public final class ConfigurationService
         }
     }
 
-    private Optional<Map<String, Object>> lastGoodTree() {
+    private Optional<Version> lastGood() {
         try {
-            return loader.versions()
-                    .flatMap(ConfigMapVersions::lastGood)
-                    .map(loader::tree)
-                    .or(() -> loader.lastGood().flatMap(LastGoodFile::text).map(this::parse));
+            return source.lastGood();
         } catch (InvalidConfigurationException e) {
             log.warn("Ignoring the last good configuration, which cannot be parsed:\n{}", Problem.lines(e.problems()));
             return Optional.empty();
         }
     }
 
-    private Map<String, Object> parse(String text) {
-        return ConfigFileFormats.parse(loader.configFile().orElseThrow().name(), text);
+    /** A restart must not apply what a reload would reject. */
+    private List<Problem> regressions(Version lastGood, Configuration loaded) {
+        try {
+            return loader.resources().introducedAtStart(lastGood.load().get(), loaded);
+        } catch (InvalidConfigurationException e) {
+            log.debug("The last good configuration has become invalid, so it is no alternative", e);
+            return List.of();
+        }
     }
 
-    private Configuration fallBack(InvalidConfigurationException rejection, Optional<Map<String, Object>> lastGood) {
+    private Configuration fallBack(InvalidConfigurationException rejection) {
         if (loader.requiresValidConfig()) {
             throw rejection;
         }
-        if (loader.versions().isPresent()) {
-            return read(loader.versions().get().fallback());
-        }
-        Map<String, Object> tree = lastGood.orElseThrow(() -> rejection);
         try {
-            return loader.load(tree);
+            Version version = source.fallback().orElseThrow(() -> rejection);
+            rejectIfTruncated(version.tree());
+            Configuration loaded = version.load().get();
+            accept(version, null);
+            return loaded;
         } catch (InvalidConfigurationException e) {
-            log.error(
-                    "The last good file is invalid too, with the current properties and variables:\n{}",
-                    Problem.lines(e.problems()));
+            if (!e.problems().equals(rejection.problems())) {
+                log.error(
+                        "The last good file is invalid too, with the current properties and variables:\n{}",
+                        Problem.lines(e.problems()));
+            }
             throw rejection;
         }
     }
@@ -182,7 +194,7 @@ public final class ConfigurationService
     private void save() {
         if (saving && usesDataDirectory()) {
             loader.site().save();
-            loader.lastGood().ifPresent(LastGoodFile::save);
+            source.save();
         }
     }
 
@@ -238,6 +250,12 @@ public final class ConfigurationService
         Configuration active = current();
         List<String> warnings = new ArrayList<>();
         nameQuestion().ifPresent(warnings::add);
+        loader.site().inheritedNameWarning().ifPresent(warnings::add);
+        if (state.isRejected()) {
+            warnings.add(
+                    "no change in the rejected configuration is in effect, including changes to users and passwords:"
+                            + " removed users and former passwords stay active until you fix it");
+        }
         if (SiteIdentity.isCommon(active.nodeName()) && active.publishesNodeName()) {
             warnings.add("the node name '" + active.nodeName()
                     + "' is unlikely to be unique, but topics or client IDs contain it;"
@@ -338,35 +356,45 @@ public final class ConfigurationService
         return CompletableFuture.supplyAsync(change, thread);
     }
 
-    private Configuration read() {
-        ConfigMapSnapshot snapshot =
-                loader.versions().map(ConfigMapVersions::newest).orElse(null);
-        if (snapshot != null) {
-            lastRead = snapshot.fingerprint();
-            return read(snapshot);
-        }
-        lastRead = fingerprint();
-        Optional<String> text = loader.configFile().map(ConfigFile::read);
-        Map<String, Object> tree = text.map(this::parse).orElse(Map.of());
-        Configuration read = validated(tree, () -> loader.load(tree));
-        fileIsEmpty = text.isPresent() && tree.isEmpty();
-        loader.lastGood().ifPresent(copy -> copy.accepted(text.orElseThrow()));
+    private Version readNewest() {
+        lastRead = source.fingerprint();
+        Version newest = source.newest();
+        rejectIfTruncated(newest.tree());
+        return newest;
+    }
+
+    /** Precedes applying the version, so that a crash cannot bring back an older one. */
+    private void accept(Version version, @Nullable String fingerprint) {
+        version.accept().run();
+        activeFile = version.tree();
+        activeFingerprint = fingerprint;
+        fileIsEmpty = activeFile.isEmpty()
+                && loader.configFile().isPresent()
+                && loader.versions().isEmpty();
         save();
-        return read;
     }
 
-    private Configuration read(ConfigMapSnapshot snapshot) {
-        Configuration read = validated(loader.tree(snapshot), () -> loader.load(snapshot));
-        loader.versions().orElseThrow().accepted(snapshot);
-        loader.install(snapshot);
-        return read;
+    /**
+     * Runs an action while the resources of a candidate are reserved. Only on this service's thread.
+     *
+     * @throws InvalidConfigurationException if one is unavailable
+     */
+    <T> T withResources(Configuration candidate, Supplier<T> action) {
+        rejectIfAny(loader.resources().introduced(current(), candidate));
+        try {
+            rejectIfAny(listeners.stream()
+                    .flatMap(listener -> listener.reserve(current(), candidate).stream())
+                    .toList());
+            return action.get();
+        } finally {
+            listeners.forEach(ConfigurationListener::release);
+        }
     }
 
-    private Configuration validated(Map<String, Object> tree, Supplier<Configuration> load) {
-        rejectIfTruncated(tree);
-        Configuration read = load.get();
-        activeFile = SettingsTree.of(Settings.OF_FILE, tree, new Findings());
-        return read;
+    private static void rejectIfAny(List<Problem> problems) {
+        if (!problems.isEmpty()) {
+            throw new InvalidConfigurationException(problems);
+        }
     }
 
     /**
@@ -415,16 +443,13 @@ public final class ConfigurationService
         try {
             boolean allSourcesRead = loader.isComplete();
             loader.keepSharedSessions(holdClusterMode && current().cluster().enabled());
-            Configuration loaded = withRunningEngine(withHeldClusterMode(read()));
-            Reload reload;
-            if (loaded.hasSameValues(current())
-                    && loaded.notices().equals(current().notices())) {
-                // Writing out a default value changes no setting, but it removes a note.
-                state = loaded.equals(current()) ? state : state.with(loaded);
-                reload = recorded(now, Reload.Outcome.UNCHANGED, List.of());
-            } else {
-                reload = apply(loaded, now);
-            }
+            Version newest = readNewest();
+            Configuration loaded =
+                    withRunningEngine(withHeldClusterMode(newest.load().get()));
+            Reload reload = withResources(loaded, () -> {
+                accept(newest, lastRead);
+                return apply(loaded, now);
+            });
             markComplete(allSourcesRead);
             return reload;
         } catch (InvalidConfigurationException e) {
@@ -443,6 +468,13 @@ public final class ConfigurationService
 
     private Reload apply(Configuration loaded, Instant now) {
         Configuration before = current();
+        if (loaded.hasSameValues(before) && loaded.notices().equals(before.notices())) {
+            if (!loaded.equals(before)) {
+                // Writing out a default value changes no setting, but it removes a note.
+                state = state.with(loaded);
+            }
+            return recorded(now, Reload.Outcome.UNCHANGED, List.of());
+        }
         ConfigurationDiff diff = ConfigurationDiff.between(before, loaded);
         state = state.next(loaded, new Reload(now, Reload.Outcome.APPLIED, List.of()));
         log.info("configuration generation {}: {}", state.generation(), diff);
@@ -475,7 +507,7 @@ public final class ConfigurationService
     void pollFile() {
         // Retries after a failed write.
         save();
-        loader.versions().ifPresent(ConfigMapVersions::pollMount);
+        source.poll();
         String now = fingerprint();
         boolean isStable = now.equals(lastPolled);
         lastPolled = now;
@@ -514,16 +546,20 @@ public final class ConfigurationService
      *     copy must not stop bridges
      */
     void rejectIfTruncated(Map<String, Object> next) {
-        if (next.isEmpty() && !activeFile.isEmpty()) {
+        if (next.isEmpty()
+                && !SettingsTree.of(Settings.OF_FILE, activeFile, new Findings())
+                        .isEmpty()) {
             throw new InvalidConfigurationException(List.of(new Problem(
                     "bridges", null, "is missing and the file is empty; write 'bridges {}' to remove all bridges")));
         }
     }
 
     String fingerprint() {
-        return loader.versions()
-                .map(known -> known.newest().fingerprint())
-                .or(() -> loader.configFile().map(ConfigFile::fingerprint))
-                .orElse("");
+        return source.fingerprint();
+    }
+
+    /** Whether the file has an edit that is rejected or not read yet. Only on this service's thread. */
+    boolean hasPendingEdit() {
+        return !fingerprint().equals(activeFingerprint);
     }
 }

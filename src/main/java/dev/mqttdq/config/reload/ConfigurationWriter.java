@@ -10,6 +10,7 @@ import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.Spellings;
+import dev.mqttdq.config.binding.WrittenKeys;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.source.ConfigFile;
 import dev.mqttdq.config.source.ConfigFileFormats;
@@ -17,8 +18,8 @@ import dev.mqttdq.config.source.HoconEditor;
 import dev.mqttdq.file.VersionedFile;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,10 +34,10 @@ import org.slf4j.event.Level;
 import org.springframework.stereotype.Component;
 
 /**
- * Replaces the configuration file with a submitted text and applies it, all or nothing. The text replaces the bridges and remotes;
- * other top-level keys that it omits are kept. It is written verbatim, with its comments, unless values must be restored: a secret
- * that is {@value Secret#MASK} keeps its value, and an unchanged value from a variable keeps the variable. If the file is
- * damaged, these values come from its last active content.
+ * Replaces the configuration file with a submitted text and applies it, all or nothing. The text replaces the bridges
+ * and remotes; other sections that it omits are kept. It is written verbatim, with its comments, unless values must be
+ * restored: a secret that is {@value Secret#MASK} keeps its value, and an unchanged value from a variable keeps the
+ * variable. While the file has an edit that is not active, only a complete text may replace it.
  *
  * <p>Thread-safe; callers are serialized.
  */
@@ -63,18 +64,33 @@ public final class ConfigurationWriter {
      *
      * @param generation the active generation: after a write, the new one
      * @param renamed the former name of each bridge that takes over a backlog, by its new name
+     * @param removed the settings that leave the file, apart from whole bridges
      * @param notices warnings and errors about the new configuration
      */
-    public record Change(long generation, ConfigurationDiff diff, Map<String, String> renamed, List<Notice> notices) {}
+    public record Change(
+            long generation,
+            ConfigurationDiff diff,
+            Map<String, String> renamed,
+            List<String> removed,
+            List<Notice> notices) {}
+
+    /** How a text changes the sections other than {@code bridges}, {@code remotes} and {@code local}. */
+    public enum Mode {
+        REPLACE,
+        /** Their omitted keys are kept, for a client that does not show these sections. */
+        MERGE
+    }
+
+    /** @param complete whether the text needs nothing from the active configuration */
+    private record Candidate(String text, boolean complete) {}
 
     /** The configuration or its file changed since the caller read it. Nothing was written. */
     public static final class ConflictException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
 
-        private ConflictException(String expected, String present) {
-            super("Expected configuration version " + expected + ", but found " + present
-                    + "; it was changed concurrently, so reload it and retry");
+        private ConflictException(String message) {
+            super(message);
         }
     }
 
@@ -116,9 +132,15 @@ public final class ConfigurationWriter {
      * @throws ConflictException if that is outdated, or the file has a change that is not active
      */
     public Change preview(String text, Optional<String> expected) {
+        return preview(text, expected, Mode.REPLACE);
+    }
+
+    public Change preview(String text, Optional<String> expected, Mode mode) {
         return serialized(() -> {
             check(expected);
-            return change(candidate(text));
+            Candidate candidate = candidate(text, mode);
+            protectPendingEdit(candidate, expected);
+            return change(candidate.text());
         });
     }
 
@@ -128,7 +150,7 @@ public final class ConfigurationWriter {
      * @throws InvalidConfigurationException with all problems
      */
     public Configuration candidateOf(String text) {
-        return serialized(() -> load(candidate(text)));
+        return serialized(() -> load(candidate(text, Mode.REPLACE).text()));
     }
 
     /** When each saved version of the file was replaced, by version number, oldest first. */
@@ -173,17 +195,22 @@ public final class ConfigurationWriter {
      * @throws NotWritableException if there is no file, or it is read-only
      */
     public Change write(String text, Optional<String> expected) {
+        return write(text, expected, Mode.REPLACE);
+    }
+
+    public Change write(String text, Optional<String> expected, Mode mode) {
         return serialized(() -> {
             check(expected);
             obstacle().ifPresent(obstacle -> {
                 throw new NotWritableException(obstacle);
             });
-            String candidate = candidate(text);
-            Change change = change(candidate);
+            Candidate candidate = candidate(text, mode);
+            Change change = change(candidate.text());
             // Checked again, because direct edits of the file are not serialized with this one.
             check(expected);
+            protectPendingEdit(candidate, expected);
             try {
-                file.orElseThrow().replace(candidate);
+                file.orElseThrow().replace(candidate.text());
             } catch (IOException e) {
                 log.warn("Cannot write the configuration file", e);
                 throw new NotWritableException("Cannot write the configuration file: " + e);
@@ -194,6 +221,7 @@ public final class ConfigurationWriter {
                     service.state().generation(),
                     change.diff(),
                     change.renamed(),
+                    change.removed(),
                     Stream.concat(change.notices().stream(), problems).toList());
         });
     }
@@ -204,8 +232,24 @@ public final class ConfigurationWriter {
         boolean isRead = present.equals(tag()) && !state.isRejected();
         expected.filter(tag -> !tag.equals(present) && !(isRead && tag.equals(Long.toString(state.generation()))))
                 .ifPresent(tag -> {
-                    throw new ConflictException(tag, present);
+                    throw new ConflictException("Expected configuration version " + tag + ", but found " + present
+                            + "; it was changed concurrently, so reload it and retry");
                 });
+    }
+
+    /** Values from the active configuration would undo the edit, and could restore a user that it revokes. */
+    private void protectPendingEdit(Candidate candidate, Optional<String> expected) {
+        if (!candidate.complete() && overwritesEdit()) {
+            String message = "Saving would overwrite an edit of " + name() + " that is not in effect. "
+                    + (service.state().isRejected()
+                            ? "Fix the problems that the status lists in that file first."
+                            : "Reload the configuration in a few seconds, and retry.");
+            throw expected.isPresent() ? new ConflictException(message) : new NotWritableException(message);
+        }
+    }
+
+    private boolean overwritesEdit() {
+        return service.hasPendingEdit() && obstacle().isEmpty();
     }
 
     private String tag(String fingerprint) {
@@ -217,52 +261,65 @@ public final class ConfigurationWriter {
         return loader.configFile().map(ConfigFile::name).orElse("");
     }
 
-    private String candidate(String text) {
-        Map<String, Object> tree = new LinkedHashMap<>();
+    private Candidate candidate(String text, Mode mode) {
+        Map<String, Object> tree;
         boolean isVerbatim = true;
         try {
-            tree.putAll(ConfigFileFormats.parse(name(), text));
+            tree = ConfigFileFormats.parse(name(), text);
         } catch (InvalidConfigurationException e) {
             // It may be of another format.
-            tree.putAll(ConfigFileFormats.parse("", text));
+            tree = ConfigFileFormats.parse("", text);
             isVerbatim = false;
         }
-        isVerbatim &= !tree.keySet().removeAll(SHOWN_ONLY);
+        boolean wasShown = tree.keySet().removeAll(SHOWN_ONLY);
+        isVerbatim &= !wasShown;
         service.rejectIfTruncated(tree);
-        loader.load(tree);
-        Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, tree, new Findings());
-        Map<String, Object> wanted = SettingsTree.of(Settings.OF_FILE, tree, new Findings());
-        PresentValues values = new PresentValues(present(), service.activeFile(), service.current());
-        values.complete(wanted);
-        values.checkPasswords(given, wanted, loader.load(wanted), loader::resolve);
-        if (isVerbatim && wanted.equals(given)) {
-            return text;
+        Findings findings = new Findings();
+        Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, tree, findings);
+        if (mode == Mode.REPLACE) {
+            // Reports unknown keys together with all other problems. A section to merge need not be valid alone.
+            loader.load(tree);
+        }
+        findings.throwIfAny();
+        PresentValues values = new PresentValues(service.activeFile(), service.current());
+        Map<String, Object> wanted = values.complete(tree, mode);
+        Configuration expected = loader.load(wanted);
+        values.checkPasswords(given, wanted, expected, loader::resolve);
+        boolean complete = !wasShown && wanted.equals(given);
+        if (isVerbatim && complete) {
+            return new Candidate(text, true);
         }
         // JSON has no comments of its own, so it is applied to the file's text.
-        return edited(isVerbatim && !text.stripLeading().startsWith("{") ? text : fileText(), wanted)
-                .orElseGet(() -> ConfigFileFormats.render(name(), SettingsTree.nested(Settings.OF_FILE, wanted)));
+        String original = isVerbatim && !text.stripLeading().startsWith("{") ? text : fileText();
+        Optional<String> minimal =
+                wasShown ? edited(original, values.withoutUntouched(given, wanted), expected) : Optional.empty();
+        return new Candidate(
+                minimal.or(() -> edited(original, wanted, expected))
+                        .orElseGet(
+                                () -> ConfigFileFormats.render(name(), SettingsTree.nested(Settings.OF_FILE, wanted))),
+                complete);
     }
 
-    /** The HOCON text with only the necessary edits. Empty unless it means exactly the wanted configuration. */
-    private Optional<String> edited(String original, Map<String, Object> wanted) {
-        if (original.isBlank() || !ConfigFileFormats.mayBeHocon(name())) {
-            return Optional.empty();
-        }
+    /** The text with only the necessary edits. Empty unless it means exactly the expected configuration. */
+    private Optional<String> edited(String original, Map<String, Object> wanted, Configuration expected) {
         try {
-            Map<String, Object> present =
-                    SettingsTree.of(Settings.OF_FILE, ConfigFileFormats.parse(name(), original), new Findings());
-            Configuration expected = loader.load(wanted);
-            Map<String, Object> tree = SettingsTree.nested(
-                    Settings.OF_FILE, Spellings.retain(Settings.OF_FILE, present, wanted, expected.defaults()));
+            Map<String, Object> written = ConfigFileFormats.parse(name(), original);
+            Map<String, Object> tree = WrittenKeys.apply(
+                    written, Spellings.retain(Settings.OF_FILE, settingsOf(written), wanted, expected.defaults()));
             // The second pass restores values that the first one changed through a substitution.
-            return HoconEditor.edit(original, tree)
-                    .flatMap(result -> HoconEditor.edit(result, tree))
-                    .filter(result -> !ConfigFileFormats.parse(name(), result).isEmpty()
-                            && load(result).hasSameValues(expected));
+            Optional<String> result = original.isBlank() || !ConfigFileFormats.mayBeHocon(name())
+                    ? Optional.of(ConfigFileFormats.render(name(), tree))
+                    : HoconEditor.edit(original, tree).flatMap(first -> HoconEditor.edit(first, tree));
+            return result.filter(text -> !ConfigFileFormats.parse(name(), text).isEmpty()
+                    && load(text).hasSameValues(expected));
         } catch (InvalidConfigurationException e) {
             log.debug("Cannot edit the configuration file in place; rewriting it", e);
             return Optional.empty();
         }
+    }
+
+    private static Map<String, Object> settingsOf(Map<String, Object> tree) {
+        return SettingsTree.of(Settings.OF_FILE, tree, new Findings());
     }
 
     private String fileText() {
@@ -273,21 +330,6 @@ public final class ConfigurationWriter {
         } catch (IOException e) {
             log.debug("Cannot read the configuration file; rewriting it", e);
             return "";
-        }
-    }
-
-    /** The file's current content, or its last active content if it cannot be parsed. */
-    private Map<String, Object> present() {
-        try {
-            Map<String, Object> tree = loader.tree();
-            service.rejectIfTruncated(tree);
-            Findings findings = new Findings();
-            Map<String, Object> present = SettingsTree.of(Settings.OF_FILE, tree, findings);
-            findings.throwIfAny();
-            return present;
-        } catch (InvalidConfigurationException e) {
-            log.warn("Replacing the configuration file, which cannot be parsed: {}", e.getMessage());
-            return service.activeFile();
         }
     }
 
@@ -305,7 +347,19 @@ public final class ConfigurationWriter {
                 renamed.put(name, former);
             }
         }
-        return new Change(service.state().generation(), diff, Collections.unmodifiableMap(renamed), next.notices());
+        List<Notice> notices = new ArrayList<>(next.notices());
+        if (overwritesEdit()) {
+            notices.add(new Notice(
+                    Level.WARN,
+                    "This discards an edit of " + name()
+                            + " that is not in effect, with any changes to users and passwords"));
+        }
+        List<String> removed = TreeChanges.removed(
+                settingsOf(service.activeFile()), settingsOf(ConfigFileFormats.parse(name(), candidate)));
+        return service.withResources(
+                next,
+                () -> new Change(
+                        service.state().generation(), diff, Collections.unmodifiableMap(renamed), removed, notices));
     }
 
     private <T> T serialized(Supplier<T> task) {

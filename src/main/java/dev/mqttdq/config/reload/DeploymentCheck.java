@@ -2,6 +2,7 @@ package dev.mqttdq.config.reload;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import java.nio.file.Path;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -28,7 +30,15 @@ public final class DeploymentCheck {
      * @throws InvalidConfigurationException with all problems
      */
     public static Configuration load(Path file, List<String> settings, Function<String, @Nullable String> variables) {
-        return with(file, settings, variables, (configuration, bundles) -> configuration);
+        try (ConfigurableApplicationContext context = prepare(file, settings)) {
+            ConfigurationLoader loader = new ConfigurationLoader(context.getEnvironment(), variables);
+            Configuration configuration = loader.load();
+            // Only warnings, because the service starts with them, and so must an upgrade that runs this check.
+            Stream<Notice> unusable = loader.resources().problems(configuration).stream()
+                    .map(problem -> new Notice(Level.WARN, problem.toString()));
+            return configuration.with(
+                    Stream.concat(configuration.notices().stream(), unusable).toList());
+        }
     }
 
     /** Runs an action with that configuration and the SSL bundles of its environment. */
@@ -37,16 +47,16 @@ public final class DeploymentCheck {
             List<String> settings,
             Function<String, @Nullable String> variables,
             BiFunction<Configuration, Supplier<SslBundles>, T> action) {
-        String[] arguments = Stream.concat(Stream.of("--mqtt-dq.config-file=" + file), settings.stream())
-                .toArray(String[]::new);
-        try (ConfigurableApplicationContext context = prepare(arguments)) {
+        try (ConfigurableApplicationContext context = prepare(file, settings)) {
             return action.apply(
                     new ConfigurationLoader(context.getEnvironment(), variables).load(),
                     () -> context.getBean(SslBundles.class));
         }
     }
 
-    private static ConfigurableApplicationContext prepare(String[] arguments) {
+    private static ConfigurableApplicationContext prepare(Path file, List<String> settings) {
+        String[] arguments = Stream.concat(Stream.of("--mqtt-dq.config-file=" + file), settings.stream())
+                .toArray(String[]::new);
         try {
             return new SpringApplicationBuilder(DeploymentCheck.class, SslAutoConfiguration.class)
                     .lazyInitialization(true)

@@ -11,10 +11,14 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.config.value.SecretText;
 import dev.mqttdq.config.value.VariableReference;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,40 +32,60 @@ final class PresentValues {
     private static final String ENTER_AGAIN =
             "must be entered again when server, fallback_servers, ssl, transport or proxy changes";
 
+    private static final String LISTENER = "queues.listener";
+
     private final Map<String, Object> file;
-    private final Map<String, Object> known;
+    private final boolean hasListenerSection;
     private final Configuration inForce;
     private final Findings findings = new Findings();
 
-    /**
-     * @param file the file's current content
-     * @param before the file's content when the active configuration was read; supplies the values that the file no longer has
-     */
-    PresentValues(Map<String, Object> file, Map<String, Object> before, Configuration inForce) {
-        this.file = file;
-        this.known = SettingsTree.merged(before, file);
+    /** @param written the parsed file from which the active configuration was loaded */
+    PresentValues(Map<String, Object> written, Configuration inForce) {
+        file = SettingsTree.of(Settings.OF_FILE, written, new Findings());
+        hasListenerSection = written.keySet().stream().map(Settings::section).anyMatch(BrokerSettings.LISTENER::equals);
         this.inForce = inForce;
     }
 
     /**
-     * Restores the values in place. Top-level keys other than {@code bridges} and {@code remotes} are taken from the file if they are
-     * absent.
+     * The settings of a submitted tree, with the hidden values restored, and with what it keeps of the file.
      *
      * @throws InvalidConfigurationException if a value is masked but has no existing secret
      */
-    void complete(Map<String, Object> wanted) {
-        for (String section : List.of(Settings.DEFAULTS, "local", "queues", "notify", "canary", "traffic", "fleet")) {
-            if (wanted.keySet().stream().noneMatch(key -> Settings.section(key).equals(section))) {
-                file.forEach((key, value) -> {
-                    if (Settings.section(key).equals(section)) {
-                        wanted.put(key, value);
-                    }
-                });
+    Map<String, Object> complete(Map<String, Object> submitted, ConfigurationWriter.Mode mode) {
+        Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, submitted, findings);
+        Map<String, Object> shown = EffectiveConfiguration.all(inForce, Map.of());
+        complete(given, file, SettingsTree.of(Settings.ALL, shown, findings), "", false);
+        findings.throwIfAny();
+
+        Set<String> replaced =
+                given.keySet().stream().map(PresentValues::section).collect(Collectors.toCollection(HashSet::new));
+        if (submitted.containsKey("queues") && (replaced.contains("queues") || replaced.contains(LISTENER))) {
+            replaced.add("queues");
+            if (!hasListenerSection) {
+                replaced.add(LISTENER);
             }
         }
-        Map<String, Object> shown = EffectiveConfiguration.all(inForce, Map.of());
-        complete(wanted, known, SettingsTree.of(Settings.ALL, shown, findings), "", false);
-        findings.throwIfAny();
+        if (mode == ConfigurationWriter.Mode.MERGE) {
+            replaced.retainAll(Set.of("local"));
+        }
+        replaced.addAll(Set.of("bridges", "remotes"));
+        Map<String, Object> kept = new LinkedHashMap<>(file);
+        kept.keySet().removeIf(key -> replaced.contains(section(key)));
+        return SettingsTree.merged(kept, given);
+    }
+
+    private static String section(String key) {
+        return key.startsWith(LISTENER) ? LISTENER : Settings.section(key);
+    }
+
+    /** The wanted settings, except that those which the client sent back as it got them stay as the file has them. */
+    Map<String, Object> withoutUntouched(Map<String, Object> given, Map<String, Object> wanted) {
+        Map<String, Object> response = EffectiveConfiguration.of(inForce);
+        response.put("local", EffectiveConfiguration.broker(inForce, inForce.local()));
+        Map<String, Object> shown = SettingsTree.of(Settings.OF_FILE, response, new Findings());
+        // Setting one of these has an effect even if its value stays.
+        shown.keySet().removeAll(inForce.implied());
+        return TreeChanges.withoutUntouched(file, shown, given, wanted);
     }
 
     private void complete(

@@ -211,7 +211,7 @@ class ConfigurationWriterTest {
 
     @ParameterizedTest
     @MethodSource("spoiled")
-    void restoresValuesThatADamagedFileHasLost(String kind, UnaryOperator<String> spoil) throws Exception {
+    void activeValuesNeverOverwriteARejectedFile(String kind, UnaryOperator<String> spoil) throws Exception {
         Fixture fixture = start("c.conf", PRESENT + """
                 remotes.plain { server = h, username = u, password = "in-side" }
                 queues.listener { users.worker = "{noop}pass", rules = [{ allow = true, topics = ["$queue/a"] }] }
@@ -225,24 +225,67 @@ class ConfigurationWriterTest {
         }
         assertThat(fixture.service.reload().join().outcome()).as(kind).isEqualTo(Reload.Outcome.REJECTED);
 
-        ConfigurationWriter.Change change = fixture.writer.write("""
-                remotes.r { server = "far:1883", username = v, password = "******" }
-                remotes.plain { server = h, username = v, password = "******" }
-                bridges.b { remote = r, filter_topic = "a/#", remote_topic = "down/${topic}" }
-                """, Optional.empty());
+        String edit = fixture.service.fingerprint();
+        String form = "{generation: 1, remotes: {q: {server: h}}, bridges: {}}";
 
-        assertThat(change.generation()).isEqualTo(2);
-        Configuration after = fixture.service.current();
-        assertThat(after.remotes().values())
-                .extracting(
-                        BrokerSettings::username, remote -> remote.password().value())
-                .containsExactly(tuple("v", "in-side"), tuple("v", "hunter2"));
-        assertThat(after.local()).isEqualTo(before.local());
-        assertThat(after.queues()).isEqualTo(before.queues());
-        assertThat(fixture.file)
-                .content()
-                .contains("${EMQXDQ_SERVER}", "${EMQXDQ_PASSWORD}")
-                .doesNotContain("******", "hunter2");
+        assertThatThrownBy(() -> fixture.writer.write(form, Optional.of(fixture.writer.tag())))
+                .isInstanceOf(ConfigurationWriter.ConflictException.class)
+                .hasMessageContaining("Fix the problems");
+        assertThatThrownBy(() -> fixture.writer.write("remotes.q.server = h", Optional.empty()))
+                .isInstanceOf(ConfigurationWriter.NotWritableException.class);
+        assertThat(fixture.service.fingerprint()).isEqualTo(edit);
+        assertThat(fixture.service.current()).isEqualTo(before);
+        assertThat(fixture.service.warnings()).anyMatch(warning -> warning.contains("users and passwords"));
+    }
+
+    @Test
+    void mergingKeepsTheOmittedKeysAndReplacingListsThem() {
+        Fixture fixture = start("c.conf", """
+                listener { port = 1900, users.a = "{noop}x", rules = [{ allow = true, topics = ["$queue/q"] }] }
+                queues.declare.q.topic_filter = t
+                """);
+        String added = "{generation: 1, listener: {users: {b: \"{noop}y\"}}}";
+
+        assertThat(fixture.writer.preview(added, Optional.empty()).removed())
+                .containsExactly("listener.port", "listener.rules", "listener.users.a");
+        assertThat(fixture.writer
+                        .preview("queues.max_queue_count = 5", Optional.empty())
+                        .removed())
+                .containsExactly("queues.declare.q");
+        assertThat(fixture.writer
+                        .write(added, Optional.empty(), ConfigurationWriter.Mode.MERGE)
+                        .removed())
+                .isEmpty();
+        assertThat(fixture.service.current().queues().listener().users()).containsOnlyKeys("a", "b");
+    }
+
+    @Test
+    void anUnavailableResourceRejectsBothASaveAndAReload() throws IOException {
+        Fixture fixture = start("c.conf", PRESENT);
+        List<String> calls = new CopyOnWriteArrayList<>();
+        fixture.service.addListener(new ConfigurationListener() {
+            @Override
+            public List<Problem> reserve(Configuration active, Configuration candidate) {
+                return List.of(new Problem("listener.port", null, "is in use"));
+            }
+
+            @Override
+            public void release() {
+                calls.add("release");
+            }
+
+            @Override
+            public void configurationChanged(Configuration before, Configuration after, ConfigurationDiff diff) {
+                calls.add("change");
+            }
+        });
+        String text = PRESENT + "listener.port = 1900";
+
+        assertThatThrownBy(() -> fixture.writer.write(text, Optional.empty())).hasMessageContaining("is in use");
+        assertThat(fixture.file).content().isEqualTo(PRESENT);
+        Files.writeString(fixture.file, text);
+        assertThat(fixture.service.reload().join().outcome()).isEqualTo(Reload.Outcome.REJECTED);
+        assertThat(calls).containsExactly("release", "release");
     }
 
     static Stream<Arguments> spoiled() {

@@ -65,6 +65,36 @@ class LastGoodFileTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "listener.ssl.bundle = typo",
+                "remotes.r.ssl { enable = true, bundle = typo }",
+                "bridges.b.queue.base_dir = \"../c.conf/queues\""
+            })
+    void aFileThatCannotWorkIsRejectedAlsoAfterARestart(String edit) {
+        try (ConfigurationService service = start(GOOD)) {
+            WholeFile.write(directory.resolve("c.conf"), GOOD + edit);
+            assertThat(service.reload().join().outcome()).isEqualTo(Reload.Outcome.REJECTED);
+        }
+        try (ConfigurationService service = start(GOOD + edit)) {
+            assertThat(service.state().isRejected()).isTrue();
+            assertThat(copy()).content().doesNotContain("typo", "base_dir");
+        }
+    }
+
+    @Test
+    void aSiteWhoseCopyHasTheSameProblemStartsAndAcceptsOtherChanges() {
+        String broken = GOOD + "listener.ssl.bundle = typo\n";
+        start(broken).close();
+
+        try (ConfigurationService service = start(broken + "bridges.b.pool_size = 2")) {
+            assertThat(service.state().isRejected()).isFalse();
+            WholeFile.write(directory.resolve("c.conf"), broken);
+            assertThat(service.reload().join().outcome()).isEqualTo(Reload.Outcome.APPLIED);
+        }
+    }
+
     @Test
     void theCopyIsPrivateAndUnresolved() throws IOException {
         start(GOOD).close();
