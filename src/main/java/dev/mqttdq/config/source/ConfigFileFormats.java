@@ -2,6 +2,7 @@ package dev.mqttdq.config.source;
 
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.binding.ParsedFile;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 
@@ -99,7 +99,8 @@ public final class ConfigFileFormats {
         LoaderOptions options = new LoaderOptions();
         options.setAllowDuplicateKeys(false);
         try {
-            Object document = new Yaml(new SafeConstructor(options)).load(text);
+            YamlKeys keys = new YamlKeys(options);
+            Object document = new Yaml(keys).load(text);
             if (document != null && !(document instanceof Map<?, ?>)) {
                 throw new ConfigSyntaxException("must be a map at the top level");
             }
@@ -107,7 +108,7 @@ public final class ConfigFileFormats {
             if (document instanceof Map<?, ?> map) {
                 map.forEach((key, value) -> tree.put(String.valueOf(key), value));
             }
-            return tree;
+            return new ParsedFile(tree, keys.warnings(), KeyLines.inYaml(text));
         } catch (YAMLException e) {
             throw new ConfigSyntaxException(describe(e) + noBreakSpaceIn(text));
         }

@@ -15,6 +15,7 @@ import com.typesafe.config.ConfigValueFactory;
 import dev.mqttdq.config.binding.ParsedFile;
 import java.lang.reflect.Proxy;
 import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Parses HOCON without includes and without the process's environment, so that a text has the same meaning everywhere. */
@@ -37,6 +38,8 @@ final class HoconFormat {
     private static final Pattern BACKSLASH =
             Pattern.compile("backslash followed by|Malformed hex digits after|Reserved character '\\\\'");
 
+    private static final Pattern VARIABLE = Pattern.compile("\\$\\{(?:EMQXDQ_)?([A-Z][A-Z0-9_]{0,99})}");
+
     private HoconFormat() {}
 
     /**
@@ -56,12 +59,13 @@ final class HoconFormat {
                     text,
                     ConfigParseOptions.defaults().setSyntax(ConfigSyntax.CONF).setIncluder(NO_INCLUDES));
             Substitutions.check(parsed);
-            Map<String, Object> tree =
-                    parsed.resolve(ConfigResolveOptions.noSystem()).root().unwrapped();
-            return new ParsedFile(tree, HoconWarnings.find(text, tree.keySet()));
+            Config resolved = parsed.resolve(ConfigResolveOptions.noSystem());
+            Map<String, Object> tree = resolved.root().unwrapped();
+            return new ParsedFile(
+                    tree, HoconWarnings.find(text, tree.keySet()), path -> KeyLines.inHocon(resolved, path));
         } catch (ConfigException.UnresolvedSubstitution e) {
             throw new ConfigSyntaxException(
-                    line(e) + "must not contain an unresolved ${...} substitution; quote it if it is literal text");
+                    line(e) + "must not contain an unresolved ${...} substitution; " + advice(e));
         } catch (ConfigException e) {
             // The library's own message quotes the text, which may hold secrets.
             if (BACKSLASH.matcher(String.valueOf(e.getMessage())).find()) {
@@ -71,6 +75,15 @@ final class HoconFormat {
             throw new ConfigSyntaxException(line(e) + "must be valid HOCON: a comma or a new line between settings,"
                     + " and quotes around values with any of : / # $ { } [ ] + , =");
         }
+    }
+
+    /** Names only what looks like a variable, because other text may be part of a password. */
+    private static String advice(ConfigException.UnresolvedSubstitution failure) {
+        Matcher variable = VARIABLE.matcher(String.valueOf(failure.getMessage()));
+        return variable.find()
+                ? "it does not read the environment; write \"${EMQXDQ_%s}\" with the quotes"
+                        .formatted(variable.group(1))
+                : "quote it if it is literal text";
     }
 
     static String render(Map<String, Object> tree, boolean asJson) {

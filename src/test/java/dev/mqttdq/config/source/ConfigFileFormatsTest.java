@@ -32,7 +32,7 @@ class ConfigFileFormatsTest {
         assertThatThrownBy(() -> ConfigFileFormats.parse("x.conf", "a = 1\nb = ${PATH}"))
                 .isInstanceOf(InvalidConfigurationException.class)
                 .hasMessageContaining("line 2")
-                .hasMessageContaining("quote it if it is literal text");
+                .hasMessageContaining("write \"${EMQXDQ_PATH}\" with the quotes");
     }
 
     @ParameterizedTest
