@@ -146,7 +146,7 @@ public final class PasswordAuthenticator {
     /**
      * Checks a user's password. Completes immediately if it is correct and cached. To abandon the check, complete or cancel the future.
      *
-     * @param stored the password in Spring Security's notation, as in {@code {bcrypt}…}; null if the user does not exist
+     * @param stored the password in Spring Security's or mosquitto's notation; null if the user does not exist
      */
     public CompletableFuture<Outcome> check(Attempt attempt, @Nullable String stored) {
         String network = network(attempt.address());
@@ -169,6 +169,16 @@ public final class PasswordAuthenticator {
             answer(crowdedOut.get(), Outcome.BUSY);
         }
         return check.answer;
+    }
+
+    /** Whether checking this user's password may need the slow hash, because it is not cached. */
+    public boolean isSlow(String username, @Nullable String stored) {
+        return stored != null && !stored.startsWith(PLAIN) && right.matches(username, stored, "") == null;
+    }
+
+    /** The number of checks that wait for a thread. */
+    public int backlog() {
+        return threads.getQueue().size();
     }
 
     /** Records a long-lived connection of this user. The password stays cached until {@link #disconnected}, and for a while after. */
@@ -226,7 +236,9 @@ public final class PasswordAuthenticator {
 
     private boolean matches(Check check) {
         try {
-            return passwords.matches(check.attempt.password(), check.stored);
+            return check.stored != null && MosquittoHashes.isHash(check.stored)
+                    ? MosquittoHashes.matches(check.attempt.password(), check.stored)
+                    : passwords.matches(check.attempt.password(), check.stored);
         } catch (IllegalArgumentException e) {
             // The encoder does not support this hash or this password; either way it does not match.
             return false;
