@@ -57,6 +57,9 @@ final class ConnectionsCommand implements Runnable {
                 .printf(
                         "Port: %d. Connections: %d. Refused messages: %d.%n",
                         listener.port(), listener.connectionCount(), listener.refusedPublishes());
+        if (listener.problem() != null) {
+            terminal.out().println(Terminal.printable("Problem: " + listener.problem()));
+        }
         if (listener.lastRefusal() != null) {
             terminal.out()
                     .println(Terminal.printable("Last refusal: "
@@ -66,6 +69,15 @@ final class ConnectionsCommand implements Runnable {
         terminal.table(
                 List.of("CLIENT", "USER", "ADDRESS", "IN/S", "OUT/S", "UNSTORED", "SUBSCRIPTIONS", "LAST-REFUSAL"),
                 listener.connections().stream().map(ConnectionsCommand::row));
+        List<ListenerView.RefusedLogin> refused = Objects.requireNonNullElse(listener.refusedLogins(), List.of());
+        if (!refused.isEmpty()) {
+            terminal.out().printf("%nRefused logins:%n");
+            terminal.table(
+                    List.of("USER", "ADDRESS", "ATTEMPTS", "REASON"),
+                    refused.stream()
+                            .map(login ->
+                                    Formats.cells(login.username(), login.address(), login.count(), login.reason())));
+        }
     }
 
     private static List<String> row(ListenerView.Connection connection) {

@@ -3,12 +3,12 @@ package dev.mqttdq.listener;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
+import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.message.FilterLevels;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An allow rule matches a filter if it covers all of the filter's topics. A deny rule matches if it covers any of them, so that a
  * wildcard cannot bypass it. A leading wildcard in a rule does not match {@code $queue/…} (MQTT 5.0 section 4.7.2).
+ *
+ * <p>If a placeholder has no usable value, an allow rule does not match. A deny rule then matches every topic from the
+ * level of its first placeholder on.
  */
 final class Access {
 
@@ -32,17 +35,47 @@ final class Access {
         this.ofInstances = new Secret("{noop}" + ofInstances.value());
         rules = settings.rules().stream()
                 .map(rule -> new Entry(
-                        rule, rule.topics().stream().map(FilterLevels::new).toList()))
+                        rule,
+                        rule.topics().stream()
+                                .filter(topic -> !ClientPlaceholders.occurIn(topic))
+                                .map(FilterLevels::new)
+                                .toList(),
+                        rule.topics().stream()
+                                .filter(ClientPlaceholders::occurIn)
+                                .toList()))
                 .toList();
     }
 
-    private record Entry(Rule rule, List<FilterLevels> topics) {
+    /** @param templates the topics with placeholders */
+    private record Entry(Rule rule, List<FilterLevels> topics, List<String> templates) {
 
         boolean concerns(ClientName client, boolean publish, FilterLevels asked) {
             return rule.publish() == publish
-                    && (rule.username() == null || rule.username().equals(client.username()))
-                    && (rule.clientId() == null || rule.clientId().equals(client.clientId()))
-                    && topics.stream().anyMatch(topic -> rule.allow() ? topic.covers(asked) : topic.overlaps(asked));
+                    && selects(rule.username(), client.username(), client)
+                    && selects(rule.clientId(), client.clientId(), client)
+                    && (topics.stream().anyMatch(topic -> matches(topic, asked))
+                            || templates.stream().anyMatch(template -> matches(template, client, asked)));
+        }
+
+        private boolean selects(@Nullable String selector, @Nullable String actual, ClientName client) {
+            if (selector == null) {
+                return true;
+            }
+            String expected = ClientPlaceholders.replace(selector, client.username(), client.clientId());
+            return expected == null ? !rule.allow() : expected.equals(actual);
+        }
+
+        private boolean matches(FilterLevels topic, FilterLevels asked) {
+            return rule.allow() ? topic.covers(asked) : topic.overlaps(asked);
+        }
+
+        private boolean matches(String template, ClientName client, FilterLevels asked) {
+            String filter = ClientPlaceholders.replace(template, client.username(), client.clientId());
+            if (filter != null) {
+                return matches(new FilterLevels(filter), asked);
+            }
+            String fixed = ClientPlaceholders.fixedLevels(template);
+            return !rule.allow() && (fixed.isEmpty() || new FilterLevels(fixed + "#").overlaps(asked));
         }
     }
 
@@ -60,9 +93,23 @@ final class Access {
         return ClientName.isInstance(username) ? ofInstances : settings.users().get(username);
     }
 
-    /** Whether an earlier authentication is still valid, given the password that the user had then. */
+    /** Whether a client with this user name is anonymous. Some firmware always sends credentials. */
+    boolean ignoresCredentials(String username) {
+        return admitsAnonymous() && settings.users().isEmpty() && !ClientName.isInstance(username);
+    }
+
+    /**
+     * Whether an earlier authentication is still valid.
+     *
+     * @param password the hash that the user had then; null if it used a certificate
+     */
     boolean stillAdmits(ClientName client, @Nullable Secret password) {
-        return client.username() == null ? admitsAnonymous() : Objects.equals(password(client.username()), password);
+        if (client.username() == null) {
+            return admitsAnonymous();
+        }
+        return password == null
+                ? settings.ssl().requiresClientCertificate()
+                : password.equals(password(client.username()));
     }
 
     /** Whether the client may subscribe to this filter: the full topic of the SUBSCRIBE, or a plain filter. */

@@ -1,86 +1,159 @@
 package dev.mqttdq.listener;
 
-import dev.mqttdq.login.PasswordAuthenticator;
+import dev.mqttdq.listener.transport.PendingConnections;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
-import java.net.InetSocketAddress;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 
 /**
- * Limits the number of connections: in total, unauthenticated, and anonymous. Unauthenticated connections cannot lock others out: at their
- * limit, the oldest one from the busiest address is evicted. Thread-safe.
+ * Limits the number of connections: in total, unauthenticated, and anonymous. Unauthenticated connections cannot lock
+ * others out: at their limit, the oldest one from the busiest address is evicted.
+ *
+ * <p>A login that needs a TLS handshake or a password hash waits until few such tasks are queued. A turn is not held,
+ * so a slow client delays nobody. The newest connection goes first, because the oldest is the most likely to time out
+ * halfway and waste the work. Confined to the listener's thread.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
 final class Admission {
 
+    private static final int THREADS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    private static final int MAX_BACKLOG = 3 * THREADS;
+    private static final long POLL_MILLIS = 10;
+
+    /** One login starts after this many polls in any case, so that wrong passwords cannot stop all handshakes. */
+    private static final int MAX_SKIPPED_POLLS = 100;
+
+    /** A waiting connection holds much less memory than one in the middle of its login. */
+    private static final int WAITING_PER_ACTIVE = 4;
+
     private final Limits limits;
     private final ListenerReports reports;
-
-    /** The source network of each unauthenticated connection, oldest first. */
-    private final Map<Channel, String> strangers = new LinkedHashMap<>();
-
+    private final IntSupplier passwordBacklog;
+    private final PendingConnections active = new PendingConnections();
+    private final PendingConnections waiting = new PendingConnections();
+    private final Map<Channel, Runnable> turns = new HashMap<>();
     private final ChannelGroup all = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final ChannelGroup anonymous = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
+    /** Its queue holds at most one task per connection. */
+    private final ThreadPoolExecutor handshakes = new ThreadPoolExecutor(
+            THREADS,
+            THREADS,
+            30,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            new DefaultThreadFactory("queue-listener-tls", true));
+
+    private boolean polling;
+    private int skippedPolls;
+
     Admission(Limits limits, ListenerReports reports, MeterRegistry meters) {
+        this(limits, reports, meters, () -> 0);
+    }
+
+    /** @param passwordBacklog the number of queued password checks */
+    Admission(Limits limits, ListenerReports reports, MeterRegistry meters, IntSupplier passwordBacklog) {
         this.limits = limits;
         this.reports = reports;
+        this.passwordBacklog = passwordBacklog;
+        handshakes.allowCoreThreadTimeOut(true);
         Gauge.builder("mqtt_dq_listener_connections", all, ChannelGroup::size)
                 .description("Client connections, including unauthenticated ones")
                 .register(meters);
     }
 
-    /** Whether a new connection is accepted. It counts until it is closed, and as unauthenticated until {@link #isNoStranger}. */
+    /** Whether a new connection is accepted. It counts as unauthenticated until {@link #loginEnded}. */
     boolean admit(Channel channel) {
-        Channel oldest = null;
-        synchronized (this) {
-            boolean full = all.size() >= limits.connections();
-            if (full && strangers.isEmpty()) {
+        if (all.size() >= limits.connections()) {
+            PendingConnections larger = waiting.size() > active.size() ? waiting : active;
+            if (larger.size() == 0) {
                 return false;
             }
-            if (full || strangers.size() >= limits.strangers()) {
-                oldest = oldestOfWhoHasMost();
-                strangers.remove(oldest);
-            }
-            strangers.put(
-                    channel,
-                    PasswordAuthenticator.network(((InetSocketAddress) channel.remoteAddress())
-                            .getAddress()
-                            .getHostAddress()));
-            all.add(channel);
+            evictFrom(larger);
         }
-        if (oldest != null) {
-            reports.refusedConnection(oldest.remoteAddress());
-            oldest.close();
-        }
+        add(channel, active, limits.strangers());
+        all.add(channel);
         return true;
     }
 
-    private Channel oldestOfWhoHasMost() {
-        Map<String, Integer> counts = new HashMap<>();
-        strangers.values().forEach(network -> counts.merge(network, 1, Integer::sum));
-        int most = Collections.max(counts.values());
-        return strangers.entrySet().stream()
-                .filter(stranger -> counts.getOrDefault(stranger.getValue(), 0) == most)
-                .findFirst()
-                .orElseThrow()
-                .getKey();
+    private void add(Channel channel, PendingConnections pending, int limit) {
+        if (pending.size() >= limit) {
+            evictFrom(pending);
+        }
+        pending.add(channel);
+    }
+
+    private void evictFrom(PendingConnections pending) {
+        Channel oldest = pending.oldestOfBusiestNetwork();
+        loginEnded(oldest);
+        reports.refusedConnection(oldest.remoteAddress());
+        oldest.close();
+    }
+
+    /** Starts the expensive part of a login now or later, but not after the connection has closed. */
+    void awaitTurn(Channel channel, Runnable login) {
+        if (waiting.size() == 0 && freeTurns() > 0) {
+            login.run();
+        } else if (active.remove(channel)) {
+            add(channel, waiting, WAITING_PER_ACTIVE * limits.strangers());
+            turns.put(channel, login);
+            schedulePoll(channel.eventLoop());
+        }
+    }
+
+    private int freeTurns() {
+        return MAX_BACKLOG - handshakes.getQueue().size() - passwordBacklog.getAsInt();
+    }
+
+    private void schedulePoll(ScheduledExecutorService loop) {
+        if (!polling && waiting.size() > 0) {
+            polling = true;
+            loop.schedule(() -> poll(loop), POLL_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void poll(ScheduledExecutorService loop) {
+        polling = false;
+        schedulePoll(loop);
+        skippedPolls++;
+        for (int free = freeTurns(); waiting.size() > 0 && (free > 0 || skippedPolls > MAX_SKIPPED_POLLS); free--) {
+            skippedPolls = 0;
+            Channel next = waiting.newestOfQuietestNetwork();
+            Runnable login = Objects.requireNonNull(turns.remove(next));
+            waiting.remove(next);
+            if (next.isActive()) {
+                add(next, active, limits.strangers());
+                login.run();
+            }
+        }
+    }
+
+    Executor handshakes() {
+        return handshakes;
     }
 
     /** Records that an accepted connection has authenticated, or has closed without doing so. */
-    synchronized void isNoStranger(Channel channel) {
-        strangers.remove(channel);
+    void loginEnded(Channel channel) {
+        active.remove(channel);
+        waiting.remove(channel);
+        turns.remove(channel);
     }
 
     /** Whether an anonymous client is accepted. It counts until its connection is closed. */
-    synchronized boolean admitAnonymous(Channel channel) {
+    boolean admitAnonymous(Channel channel) {
         return anonymous.size() < limits.anonymous() && anonymous.add(channel);
     }
 }

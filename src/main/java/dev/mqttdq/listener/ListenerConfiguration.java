@@ -1,10 +1,12 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.validation.ListenerResources;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.publish.ConfiguredRouting;
 import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.placement.Instances;
@@ -14,6 +16,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.LongSupplier;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 
 /** Wires the listener. */
 @org.springframework.context.annotation.Configuration(proxyBeanMethods = false)
@@ -31,7 +34,9 @@ class ListenerConfiguration {
             QueueRegistry registry,
             Instances instances,
             Flows flows,
-            Catalog catalog) {
+            Catalog catalog,
+            Certificates certificates,
+            Environment environment) {
         Routing routing = new ConfiguredRouting(
                 configurations::current, registry, flows.listenerSources(), instances, network, nanoTime);
         QueueListener listener = new QueueListener(
@@ -45,8 +50,10 @@ class ListenerConfiguration {
                         nanoTime,
                         routing,
                         () -> PacketIds.nextRange(catalog, network.random()),
-                        Limits.DEFAULT));
-        configurations.addListener((before, after, diff) -> listener.refresh());
+                        Limits.DEFAULT),
+                settings -> ListenerResources.conflicts(settings, environment));
+        configurations.addListener(listener);
+        certificates.watchListener(listener::certificates);
         queues.whenChanged(listener::refresh);
         return listener;
     }

@@ -1,6 +1,5 @@
 package dev.mqttdq.listener;
 
-import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.listener.transport.ClientErrors;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
@@ -8,12 +7,14 @@ import dev.mqttdq.response.ListenerView;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.EnumMap;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -29,6 +30,7 @@ import org.slf4j.LoggerFactory;
 final class ListenerReports {
 
     private static final Logger log = LoggerFactory.getLogger(ListenerReports.class);
+    private static final int LISTED_LOGINS = 20;
 
     private final LongSupplier nanoTime;
     private final Counter refusedConnections;
@@ -36,7 +38,7 @@ final class ListenerReports {
     private final Counter refusedSubscriptions;
     private final Counter violations;
     private final Counter resendRequests;
-    private final Map<Outcome, Counter> refusedPublishes = new EnumMap<>(Outcome.class);
+    private final Map<String, ListenerView.RefusedLogin> recentLogins = new LinkedHashMap<>();
     private volatile ListenerView.@Nullable LastRefusal lastRefusal;
 
     /** The warnings, by message format. */
@@ -50,14 +52,6 @@ final class ListenerReports {
         violations = counter(meters, "violations", "Connections closed for protocol violations");
         resendRequests =
                 counter(meters, "resend_requests", "Connections closed because their messages could not be stored");
-        for (Outcome outcome : List.of(Outcome.DENIED, Outcome.UNROUTED, Outcome.REJECTED, Outcome.FAILED)) {
-            refusedPublishes.put(
-                    outcome,
-                    Counter.builder("mqtt_dq_listener_refused_publishes")
-                            .description("Published messages and wills that were not stored")
-                            .tag("reason", outcome.name().toLowerCase(Locale.ROOT))
-                            .register(meters));
-        }
     }
 
     private static Counter counter(MeterRegistry meters, String name, String description) {
@@ -89,34 +83,39 @@ final class ListenerReports {
     /**
      * @param username null if it is absent or unknown
      */
-    void refusedLogin(@Nullable String username, SocketAddress from, Refusal refusal) {
-        refusedLogins.increment();
-        warn("login%s from %s refused: %s", username == null ? "" : " of " + username, from, refusal);
+    void refusedLogin(@Nullable String username, InetSocketAddress from, Refusal refusal, String reason, Instant at) {
+        // An alert takes this counter for a sign of wrong credentials.
+        if (refusal != Refusal.SHUTTING_DOWN && refusal != Refusal.DRAINING_OR_IN_STANDBY) {
+            refusedLogins.increment();
+        }
+        listRefusedLogin(username, from, reason, at);
+        warn("login%s from %s refused: %s", username == null ? "" : " of " + username, from, reason);
+    }
+
+    /** Also for connections that fail before their CONNECT. Repeats share one entry, and so displace no others. */
+    synchronized void listRefusedLogin(@Nullable String username, InetSocketAddress from, String reason, Instant at) {
+        String user = username == null ? null : Printable.of(username);
+        String address = from.getAddress().getHostAddress();
+        String key = address + " " + reason + " " + user;
+        ListenerView.RefusedLogin earlier = recentLogins.remove(key);
+        recentLogins.put(
+                key,
+                new ListenerView.RefusedLogin(at, user, address, reason, earlier == null ? 1 : earlier.count() + 1));
+        if (recentLogins.size() > LISTED_LOGINS) {
+            recentLogins.remove(recentLogins.keySet().iterator().next());
+        }
+    }
+
+    /** Newest first. */
+    synchronized List<ListenerView.RefusedLogin> refusedLogins() {
+        List<ListenerView.RefusedLogin> all = new ArrayList<>(recentLogins.values());
+        Collections.reverse(all);
+        return all;
     }
 
     void refusedSubscription(ClientName client, String topic, String reason) {
         refusedSubscriptions.increment();
         warn("%s cannot subscribe to %s: %s", client, topic, reason);
-    }
-
-    /** Returns the reason in words. */
-    String refusedPublish(ClientName client, String topic, Outcome outcome) {
-        String reason = switch (outcome) {
-            case DENIED -> "denied by the listener's ACL rules";
-            case UNROUTED -> "no bridge or queue takes this topic, and there is no local broker";
-            case REJECTED -> "the local broker rejected it, or it has no key or is too large for its queue";
-            case FAILED -> "its destination was not available, and a will or QoS 0 message is not sent again";
-            case PENDING, ACCEPTED -> throw new IllegalArgumentException(outcome.name());
-        };
-        Objects.requireNonNull(refusedPublishes.get(outcome)).increment();
-        warn("refused a message of %s for %s: " + reason, client, topic);
-        return reason;
-    }
-
-    long refusedPublishes() {
-        return refusedPublishes.values().stream()
-                .mapToLong(counter -> (long) counter.count())
-                .sum();
     }
 
     void remember(ListenerView.LastRefusal refusal) {

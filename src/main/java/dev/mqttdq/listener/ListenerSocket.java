@@ -1,9 +1,10 @@
 package dev.mqttdq.listener;
 
-import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.listener.transport.DeferredTls;
 import dev.mqttdq.listener.transport.FrameSplitter;
 import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.listener.transport.TlsEngines;
+import dev.mqttdq.mqtt.transport.Causes;
 import dev.mqttdq.mqtt.transport.WebSocketFrames;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -15,7 +16,6 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.ChannelMatchers;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
@@ -27,12 +27,11 @@ import io.netty.handler.codec.mqtt.MqttDecoder;
 import io.netty.handler.codec.mqtt.MqttEncoder;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import io.netty.handler.flush.FlushConsolidationHandler;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,35 +47,59 @@ final class ListenerSocket {
     private static final int READ_BYTES = 4096;
     private static final int FLUSHES_TOGETHER = 64;
 
-    private final Listener settings;
+    private final InetSocketAddress address;
     private final ListenerContext context;
-    private final @Nullable TlsEngines tls;
     private final EventLoopGroup loops;
-    private final Channel server;
+    private volatile Channel server;
+    private volatile @Nullable Protocol protocol;
 
-    /** Includes the server sockets. Once closed, it also closes connections that were being accepted at that moment. */
-    private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+    /** @param connections once closed, it also closes connections that were being accepted at that moment */
+    private record Protocol(@Nullable TlsEngines tls, boolean webSocket, ChannelGroup connections) {
 
-    /** Binds the ports before it returns. Uses no TLS if {@code tls} is null. */
-    ListenerSocket(Listener settings, @Nullable TlsEngines tls, ListenerContext context, EventLoopGroup loops)
-            throws IOException {
-        this.loops = loops;
-        this.settings = settings;
-        this.context = context;
-        this.tls = tls;
-        server = bind(settings.port(), false);
-        if (settings.wsPort() != 0) {
-            bind(settings.wsPort(), true);
+        /** Whether the connections of one are valid for the other. The server's own certificate does not matter. */
+        boolean isCompatible(@Nullable TlsEngines otherTls, boolean otherWebSocket) {
+            if (webSocket != otherWebSocket) {
+                return false;
+            }
+            return tls == null || otherTls == null
+                    ? tls == null && otherTls == null
+                    : Objects.equals(
+                            tls.settings().cacertfile(), otherTls.settings().cacertfile());
         }
     }
 
-    private Channel bind(int port, boolean webSocket) throws IOException {
+    /** Binds the port, but accepts no connection until {@link #serve}. */
+    ListenerSocket(InetSocketAddress address, ListenerContext context, EventLoopGroup loops) throws IOException {
+        this.address = address;
+        this.loops = loops;
+        this.context = context;
+        server = bind();
+    }
 
-        String address = settings.address();
+    /** Accepts connections with this protocol from now on, and closes those that were accepted with another. */
+    void serve(@Nullable TlsEngines tls, boolean webSocket) throws IOException {
+        Protocol before = protocol;
+        if (before != null && before.isCompatible(tls, webSocket)) {
+            protocol = new Protocol(tls, webSocket, before.connections);
+        } else {
+            protocol = new Protocol(tls, webSocket, new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true));
+            disconnect(before, Disconnect.ADMINISTRATIVE_ACTION);
+        }
+        if (!server.isOpen()) {
+            server = bind();
+        }
+        server.config().setAutoRead(true);
+    }
+
+    private Channel bind() throws IOException {
+        if (address.isUnresolved()) {
+            throw new IOException("unknown host");
+        }
         ChannelFuture bound = new ServerBootstrap()
                 .group(loops)
                 .channel(NioServerSocketChannel.class)
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
+                .option(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 // The only way to detect a dead client that has no MQTT keep-alive.
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
@@ -86,24 +109,22 @@ final class ListenerSocket {
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        connections.add(channel);
-                        accept(channel, tls, webSocket, context);
+                        Protocol current = Objects.requireNonNull(protocol);
+                        current.connections.add(channel);
+                        accept(channel, current.tls, current.webSocket, context);
                     }
                 })
-                .bind(address == null ? new InetSocketAddress(port) : new InetSocketAddress(address, port))
+                .bind(address)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            // Closes the other port.
-            connections.close().awaitUninterruptibly();
-            throw new IOException(bound.cause());
+            throw new IOException(Causes.deepest(bound.cause()), bound.cause());
         }
-        connections.add(bound.channel());
         return bound.channel();
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
     static void accept(Channel channel, @Nullable TlsEngines tls, boolean webSocket, ListenerContext context) {
-        if (channel.remoteAddress() == null) {
+        if (channel.remoteAddress() == null || !channel.isOpen()) {
             // The client disconnected before the channel was initialized.
             channel.close();
             return;
@@ -117,8 +138,10 @@ final class ListenerSocket {
         channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(maxUnsent / 2, maxUnsent));
         PacketFramer framer = new PacketFramer(context.limits().packetBytes());
         ChannelPipeline pipeline = channel.pipeline().addLast(framer.readBlocker());
+        LoginHandler login = new LoginHandler(context, channel, framer);
         if (tls != null) {
-            pipeline.addLast(new SslHandler(tls.get()));
+            pipeline.addLast(
+                    new DeferredTls(tls, login::awaitTurn, context.admission().handshakes()));
         }
         if (webSocket) {
             int packetBytes = context.limits().packetBytes();
@@ -126,7 +149,8 @@ final class ListenerSocket {
                     new HttpServerCodec(),
                     new HttpObjectAggregator(packetBytes),
                     new WebSocketServerProtocolHandler(WebSocketServerProtocolConfig.newBuilder()
-                            .websocketPath("/mqtt")
+                            .websocketPath("/")
+                            .checkStartsWith(true)
                             .subprotocols("mqtt,mqttv3.1")
                             .maxFramePayloadLength(2 * packetBytes)
                             .build()),
@@ -139,30 +163,36 @@ final class ListenerSocket {
         pipeline.addLast(
                 new MqttDecoder(context.limits().packetBytes(), context.limits().clientIdLength()));
 
-        pipeline.addLast(new LoginHandler(context, channel, framer));
-    }
-
-    /** Whether other settings describe the same socket, so that it can stay open. */
-    boolean isFor(Listener wanted) {
-        return settings.port() == wanted.port()
-                && Objects.equals(settings.address(), wanted.address())
-                && settings.wsPort() == wanted.wsPort()
-                && Objects.equals(settings.sslBundle(), wanted.sslBundle());
+        pipeline.addLast(login);
     }
 
     int port() {
-        return ((InetSocketAddress) server.localAddress()).getPort();
+        return address.getPort() == 0 ? ((InetSocketAddress) server.localAddress()).getPort() : address.getPort();
     }
 
-    /** The fingerprints from {@link TlsEngines#certificates}; empty without TLS. */
-    List<String> certificates() {
-        return tls == null ? List.of() : tls.certificates();
+    /** Frees the port until the next {@link #serve}. The connections stay open. */
+    void unbind() {
+        server.close().awaitUninterruptibly();
+        // The JDK closes a registered socket only at the selector's next turn.
+        server.eventLoop().schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly();
     }
 
     /** Closes all connections, with a reason code for MQTT 5 clients. Waits no longer than {@link Limits#farewell}. */
     void close(Disconnect reason) {
-        connections.close(ChannelMatchers.isServerChannel()).awaitUninterruptibly();
-        context.loop().execute(() -> context.sessions().forEachConnection(client -> client.disconnect(reason)));
+        unbind();
+        disconnect(protocol, reason);
+    }
+
+    private void disconnect(@Nullable Protocol ended, Disconnect reason) {
+        if (ended == null) {
+            return;
+        }
+        ChannelGroup connections = ended.connections;
+        context.loop()
+                .execute(() -> connections.stream()
+                        .map(channel -> channel.pipeline().get(ClientHandler.class))
+                        .filter(Objects::nonNull)
+                        .forEach(client -> client.disconnect(reason)));
         connections
                 .newCloseFuture()
                 .awaitUninterruptibly(context.limits().farewell().toMillis());

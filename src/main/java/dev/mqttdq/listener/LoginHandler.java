@@ -1,6 +1,8 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.transport.ClientCertificates;
+import dev.mqttdq.listener.transport.ClientErrors;
 import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.login.PasswordAuthenticator.Attempt;
@@ -17,17 +19,19 @@ import io.netty.handler.codec.mqtt.MqttDecoder;
 import io.netty.handler.codec.mqtt.MqttIdentifierRejectedException;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
-import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import io.netty.handler.codec.mqtt.MqttUnacceptableProtocolVersionException;
 import io.netty.handler.codec.mqtt.MqttVersion;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
+import java.security.cert.CertificateException;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
 final class LoginHandler extends ChannelInboundHandlerAdapter {
+
+    /** A larger CONNECT does not wait for a turn, and so stays within the lower limit of active logins. */
+    private static final int MAX_WAITING_CONNECT_BYTES = 512;
 
     private final ListenerContext context;
     private final Channel channel;
@@ -55,21 +62,42 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
+        startDeadline();
+    }
+
+    private void startDeadline() {
         long limit = context.limits().connectDeadline().toMillis();
         deadline = channel.eventLoop().schedule(() -> breakOff("authentication timeout"), limit, TimeUnit.MILLISECONDS);
     }
 
-    @Override
-    public void handlerRemoved(ChannelHandlerContext ctx) {
+    private void cancelDeadline() {
         if (deadline != null) {
             deadline.cancel(false);
         }
+    }
+
+    /** The wait does not count towards the deadline, because a retry would only add to the load. */
+    void awaitTurn(Runnable step) {
+        cancelDeadline();
+        context.admission().awaitTurn(channel, () -> {
+            startDeadline();
+            try {
+                step.run();
+            } catch (RuntimeException e) {
+                channel.pipeline().fireExceptionCaught(e);
+            }
+        });
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext ctx) {
+        cancelDeadline();
         if (check != null) {
             // The result is no longer needed.
             check.cancel(false);
         }
 
-        context.admission().isNoStranger(channel);
+        context.admission().loginEnded(channel);
     }
 
     @Override
@@ -84,7 +112,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             } else if (message.decoderResult().isFailure()) {
                 refuseUnreadable(message);
             } else if (message instanceof MqttConnectMessage connect) {
-                login(new ConnectRequest(connect));
+                login(new ConnectRequest(connect), connect.fixedHeader().remainingLength());
             } else {
                 breakOff(message.fixedHeader().messageType() + " before CONNECT");
             }
@@ -99,8 +127,11 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         if (cause instanceof MqttUnacceptableProtocolVersionException) {
             refuse(Refusal.UNKNOWN_VERSION, null, false);
         } else if (cause instanceof PacketCheck.Refused refused) {
-            Refusal refusal =
-                    refused.reason() == Disconnect.PROTOCOL_ERROR ? Refusal.PROTOCOL_ERROR : Refusal.MALFORMED;
+            Refusal refusal = switch (refused.reason()) {
+                case PROTOCOL_ERROR -> Refusal.PROTOCOL_ERROR;
+                case PACKET_TOO_LARGE -> Refusal.PACKET_TOO_LARGE;
+                default -> Refusal.MALFORMED;
+            };
             refuse(refusal, null, refused.mqtt5());
         } else if (message.variableHeader() instanceof MqttConnectVariableHeader header) {
             Refusal refusal = cause instanceof MqttIdentifierRejectedException
@@ -112,28 +143,60 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void login(ConnectRequest request) {
+    private void login(ConnectRequest request, int bytes) {
         Optional<Refusal> problem =
                 request.problem(context.limits(), context.access().get().takesPublishes());
+        String username = request.username();
+        SslHandler tls = channel.pipeline().get(SslHandler.class);
         if (problem.isPresent()) {
             refuse(problem.get(), request);
-        } else if (request.username() != null) {
-            check(request, request.username());
+        } else if (tls != null && tls.engine().getWantClientAuth() && !ClientName.isInstance(username)) {
+            checkCertificate(request, tls.engine().getSession());
+        } else if (username != null && !context.access().get().ignoresCredentials(username)) {
+            framer.hold();
+            // A TLS connection has had its turn.
+            if (tls == null
+                    && bytes <= MAX_WAITING_CONNECT_BYTES
+                    && context.logins()
+                            .isSlow(username, valueOf(context.access().get().password(username)))) {
+                awaitTurn(() -> check(request, username));
+            } else {
+                check(request, username);
+            }
         } else if (!context.access().get().admitsAnonymous()) {
             refuse(Refusal.ANONYMOUS, request);
         } else if (context.admission().admitAnonymous(channel)) {
-            letIn(request, null);
+            letIn(request, null, null);
         } else {
             refuse(Refusal.BUSY, request);
         }
     }
 
+    /** The credentials in the CONNECT are ignored. */
+    private void checkCertificate(ConnectRequest request, SSLSession session) {
+        try {
+            String username = ClientCertificates.username(session);
+            if (ClientName.isInstance(username)) {
+                refuse(Refusal.ANONYMOUS, username, request.mqtt5(), "the certificate's common name is reserved");
+            } else {
+                letIn(request, username, null);
+            }
+        } catch (CertificateException e) {
+            refuse(Refusal.ANONYMOUS, request.username(), request.mqtt5(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static @Nullable String valueOf(@Nullable Secret hash) {
+        return hash == null ? null : hash.value();
+    }
+
     private void check(ConnectRequest request, String username) {
-        framer.hold();
+        // The client has done its part, and the check always completes.
+        cancelDeadline();
         Secret hash = context.access().get().password(username);
         Attempt attempt =
                 new Attempt(username, request.password(), address.getAddress().getHostAddress());
-        check = context.logins().check(attempt, hash == null ? null : hash.value());
+        check = context.logins().check(attempt, valueOf(hash));
         check.thenAccept(outcome -> {
             // The password check may complete after the listener has stopped.
             if (!channel.eventLoop().isShuttingDown()) {
@@ -147,17 +210,22 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             return;
         }
         switch (outcome) {
-            case ADMITTED -> letIn(request, hash);
+            case ADMITTED -> letIn(request, request.username(), hash);
             case WRONG -> refuse(Refusal.BAD_CREDENTIALS, request);
             case TOO_MANY_FAILURES -> refuse(Refusal.TOO_MANY_FAILURES, request);
             case BUSY -> refuse(Refusal.BUSY, request);
         }
     }
 
-    private void letIn(ConnectRequest request, @Nullable Secret hash) {
+    private void letIn(ConnectRequest request, @Nullable String username, @Nullable Secret hash) {
         over = true;
         String clientId = request.clientId().isEmpty() ? UUID.randomUUID().toString() : request.clientId();
-        ClientName name = new ClientName(request.username(), clientId);
+        ClientName name = new ClientName(username, clientId);
+        Refusal refusal = context.publishers().refusal(name, request);
+        if (refusal != null) {
+            refuse(refusal, username, request.mqtt5());
+            return;
+        }
         Session session = context.sessions().takeOver(name, request.clientId().isEmpty(), context);
         channel.writeAndFlush(accepted(request, clientId, session.begin(request)));
         // Detect a client that sends nothing for 1.5 times its keep-alive (3.1.2.10), or reads nothing. The handler
@@ -205,9 +273,15 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void refuse(Refusal refusal, @Nullable String username, boolean mqtt5) {
+        refuse(refusal, username, mqtt5, refusal.toString());
+    }
+
+    private void refuse(Refusal refusal, @Nullable String username, boolean mqtt5, String reason) {
         over = true;
         framer.discard();
-        context.reports().refusedLogin(username, address, refusal);
+        context.reports()
+                .refusedLogin(
+                        username, address, refusal, reason, context.clock().instant());
         MqttConnectReturnCode code = refusal.code(mqtt5);
         if (code == null) {
             channel.close();
@@ -220,12 +294,20 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         if (!over) {
             over = true;
             context.reports().violation(address, why);
+            context.reports()
+                    .listRefusedLogin(null, address, why, context.clock().instant());
             channel.close();
         }
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        if (!over) {
+            ClientErrors.describe(cause)
+                    .ifPresent(reason -> context.reports()
+                            .listRefusedLogin(
+                                    null, address, reason, context.clock().instant()));
+        }
         over = true;
         context.reports().failed(address, cause);
         channel.close();

@@ -1,10 +1,16 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.reload.ConfigurationDiff;
+import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Endpoint;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.config.validation.ListenerResources;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.publish.Destination;
@@ -13,6 +19,7 @@ import dev.mqttdq.listener.transport.TlsEngines;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Waiter;
+import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import dev.mqttdq.response.ListenerView;
@@ -25,13 +32,10 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SplittableRandom;
@@ -44,10 +48,10 @@ import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.ssl.NoSuchSslBundleException;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
@@ -59,12 +63,12 @@ import org.springframework.core.annotation.Order;
  * the protocol or stop reading do not affect others, and use no more than {@link Limits} allow.
  *
  * <p>Changed users and rules apply to new connections immediately, and connections that are no longer authorized are closed. A changed port
- * or SSL bundle closes all connections and rebinds. A port that cannot be bound is a {@link #problem}, and is retried.
+ * is bound before the reload is accepted. A port that cannot be bound at the start is a {@link #problem}, and is retried.
  *
  * <p>Threads: {@code queue-listener} opens and closes the port; {@code queue-listener-io} owns all connections and sessions; {@code
- * queue-listener-login-<i>} check passwords. Thread-safe.
+ * queue-listener-login-<i>} check passwords, and {@code queue-listener-tls} run handshakes. Thread-safe.
  */
-public final class QueueListener implements SmartLifecycle, DataPath, AutoCloseable {
+public final class QueueListener implements SmartLifecycle, DataPath, ConfigurationListener, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(QueueListener.class);
     private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
@@ -73,6 +77,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
     private static final Duration STORE_GRACE = Duration.ofSeconds(2);
 
     private static final Duration STORE_POLL = Duration.ofMillis(10);
+    private static final Duration CERTIFICATE_POLL = Duration.ofSeconds(2);
 
     private final EventLoopGroup ioThread;
     private final EventLoop io;
@@ -80,7 +85,8 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
     private final BooleanSupplier needed;
     private final Environment environment;
     private final ListenerContext context;
-    private final Map<String, TlsEngines> engines = new HashMap<>();
+    private final ListenerPorts ports;
+    private final Function<Listener, List<Problem>> conflicts;
     /** The password for peers: shared only with them, and different in each process. */
     private final Secret ofInstances = new Secret(UUID.randomUUID().toString());
 
@@ -88,7 +94,6 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
     private volatile @Nullable EventLoop loop;
     private volatile @Nullable String problem;
     private volatile boolean begun;
-    private volatile @Nullable ListenerSocket socket;
     private @Nullable Future<?> retry;
     private boolean hasPacketIdRange;
 
@@ -110,6 +115,17 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
             Supplier<Listener> settings,
             BooleanSupplier needed,
             Environment environment) {
+        this(subscriptions, settings, needed, environment, any -> List.of());
+    }
+
+    /** @param conflicts the ports that the listener must leave to the web server, which starts later */
+    QueueListener(
+            QueueSubscriptions subscriptions,
+            Supplier<Listener> settings,
+            BooleanSupplier needed,
+            Environment environment,
+            Function<Listener, List<Problem>> conflicts) {
+        this.conflicts = conflicts;
         this.settings = settings;
         this.needed = needed;
         this.environment = environment;
@@ -124,6 +140,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
                 io,
                 new SplittableRandom(),
                 MemoryBudget.OF_PROCESS.bufferBytes());
+        ports = new ListenerPorts(context, ioThread, environment.bundles());
         Gauge.builder("mqtt_dq_listener_problem", this, listener -> listener.problem == null ? 0 : 1)
                 .description("1 if the listener is enabled but cannot accept connections")
                 .register(environment.meters());
@@ -131,16 +148,25 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
 
     /** The bound port; empty if the listener is closed. */
     public OptionalInt port() {
-        ListenerSocket open = socket;
-        return open == null ? OptionalInt.empty() : OptionalInt.of(open.port());
+        Integer port = ports.state().port(any -> true);
+        return port == null ? OptionalInt.empty() : OptionalInt.of(port);
     }
 
     /** The endpoint for peers that know this instance by that host; null while the listener accepts no connections. */
     public @Nullable PeerListenerEndpoint entrance(String host) {
-        ListenerSocket open = socket;
-        return open == null
+        ListenerPorts.State state = ports.state();
+        TlsEngines tls = state.tls();
+        boolean usesTls = tls != null || settings.get().ssl().isEnabled();
+        Integer port = state.port(endpoint -> endpoint.tls() == usesTls);
+        return port == null
                 ? null
-                : new PeerListenerEndpoint(new ServerAddress(host, open.port()), open.certificates(), ofInstances);
+                : new PeerListenerEndpoint(
+                        new ServerAddress(host, port), tls == null ? List.of() : tls.fingerprints(), ofInstances);
+    }
+
+    Certificates.Served certificates() {
+        TlsEngines tls = ports.state().tls();
+        return tls == null ? Certificates.Served.NONE : tls.state();
     }
 
     /**
@@ -173,18 +199,19 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
                 .join();
         Function<ListenerView.Connection, String> name =
                 one -> new ClientName(one.username(), one.clientid()).toString();
-        ListenerSocket open = socket;
         return new ListenerView(
-                open == null ? null : open.port(),
+                ports.state().port(any -> true),
                 problem,
                 all.size(),
-                context.reports().refusedPublishes(),
+                context.clients().refusedPublishes(),
                 context.reports().lastRefusal(),
                 all.stream()
                         .filter(one -> name.apply(one).contains(search))
                         .sorted(Comparator.comparing(name))
                         .limit(limit)
-                        .toList());
+                        .toList(),
+                ports.state().port(Endpoint::tls),
+                context.reports().refusedLogins());
     }
 
     /** Whether the first attempt to apply the settings has finished, successfully or not. */
@@ -210,56 +237,103 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
     }
 
     @Override
+    public List<Problem> reserve(Configuration active, Configuration candidate) {
+        Listener wanted = candidate.queues().listener();
+        return ListenerResources.opens(candidate) || listens(wanted)
+                ? reserve(active.queues().listener(), wanted)
+                : List.of();
+    }
+
+    List<Problem> reserve(Listener active, Listener wanted) {
+        EventLoop running = loop;
+        if (running == null
+                || (wanted.endpoints().equals(active.endpoints())
+                        && wanted.ssl().equals(active.ssl()))) {
+            return List.of();
+        }
+        List<Problem> conflicting = conflicts.apply(wanted);
+        if (!conflicting.isEmpty()) {
+            return conflicting;
+        }
+        Problem timeout = new Problem(Listener.KEY, null, "timed out opening its ports and certificate files");
+        return CompletableFuture.supplyAsync(() -> ports.reserve(active, wanted), running::execute)
+                .completeOnTimeout(List.of(timeout), STOP_LIMIT.toSeconds(), TimeUnit.SECONDS)
+                .join();
+    }
+
+    @Override
+    public void configurationChanged(Configuration before, Configuration after, ConfigurationDiff diff) {
+        refresh();
+    }
+
+    @Override
+    public void release() {
+        EventLoop running = loop;
+        if (running != null) {
+            running.execute(() -> {
+                ports.release();
+                follow(running);
+            });
+        }
+    }
+
+    @Override
     public void start() {
         if (loop == null) {
-            loop = new EventLoop("queue-listener", environment.nanoTime());
+            EventLoop running = new EventLoop("queue-listener", environment.nanoTime());
+            loop = running;
             refresh();
+            running.execute(() -> renewCertificates(running));
         }
+    }
+
+    private void renewCertificates(EventLoop running) {
+        running.schedule(CERTIFICATE_POLL, () -> renewCertificates(running));
+        TlsEngines tls = ports.state().tls();
+        if (tls != null) {
+            tls.renew();
+        }
+    }
+
+    private boolean listens(Listener wanted) {
+        return wanted.enabled() == Switch.ON || (wanted.enabled() == Switch.AUTO && needed.getAsBoolean());
     }
 
     private void follow(EventLoop running) {
-        Listener wanted = settings.get();
-        Switch enabled = wanted.enabled();
-        boolean listen = enabled == Switch.ON || enabled == Switch.AUTO && needed.getAsBoolean();
-        if (socket != null && !(listen && socket.isFor(wanted))) {
-            close(Disconnect.ADMINISTRATIVE_ACTION);
-        }
-        io.execute(() -> context.sessions().forEachConnection(ClientHandler::checkAccess));
-        if (!listen) {
-            problem = null;
-        } else if (socket == null) {
-            open(wanted, running);
-        }
-        context.routing()
-                .reportPort(socket != null, enabled == Switch.OFF ? "queues.listener.enabled is false" : problem);
-        begun = true;
-    }
-
-    private void open(Listener wanted, EventLoop running) {
         if (retry != null) {
             retry.cancel(false);
         }
+        if (!isRunning()) {
+            return;
+        }
+        io.execute(() -> context.sessions().forEachConnection(ClientHandler::checkAccess));
+        Listener wanted = settings.get();
+        boolean listen = listens(wanted);
+        List<Problem> problems = listen ? open(wanted) : ports.apply(List.of(), wanted.ssl());
+        if (problems.isEmpty()) {
+            problem = null;
+        } else {
+            cannotOpen(problems.stream().map(Problem::allowed).collect(Collectors.joining("; ")), running);
+        }
+        context.routing()
+                .reportPort(
+                        listen && problems.isEmpty(),
+                        wanted.enabled() == Switch.OFF ? "queues.listener.enabled is false" : problem);
+        begun = true;
+    }
+
+    private List<Problem> open(Listener wanted) {
         if (!hasPacketIdRange) {
             context.sessions().usePacketIdRange(environment.packetIdRange().getAsInt());
             hasPacketIdRange = true;
         }
-        try {
-            String bundle = wanted.sslBundle();
-            TlsEngines tls = bundle == null
-                    ? null
-                    : engines.computeIfAbsent(bundle, name -> new TlsEngines(environment.bundles(), name));
-            socket = new ListenerSocket(wanted, tls, context, ioThread);
-            problem = null;
-            log.info("Queue listener: listening on port {}{}", wanted.port(), tls == null ? "" : " with TLS");
-        } catch (IOException e) {
-            cannotOpen(
-                    "cannot listen on port " + wanted.port()
-                            + (wanted.address() == null ? "" : " of " + wanted.address()) + ": " + reason(e),
-                    running);
-        } catch (NoSuchSslBundleException | IllegalStateException e) {
-            // SSL bundles throw these if their files are invalid.
-            cannotOpen("cannot use SSL bundle " + wanted.sslBundle() + ": " + reason(e), running);
-        }
+        List<Problem> problems = new ArrayList<>(conflicts.apply(wanted));
+        List<Endpoint> free = wanted.endpoints().stream()
+                .filter(endpoint ->
+                        problems.stream().noneMatch(conflict -> conflict.key().equals(endpoint.key())))
+                .toList();
+        problems.addAll(ports.apply(free, wanted.ssl()));
+        return problems;
     }
 
     private void cannotOpen(String what, EventLoop running) {
@@ -268,20 +342,6 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
         }
         problem = what;
         retry = running.schedule(BackOff.STEADY, () -> follow(running));
-    }
-
-    private static String reason(Exception failure) {
-        Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-        return String.valueOf(cause.getMessage());
-    }
-
-    private void close(Disconnect reason) {
-        ListenerSocket open = socket;
-        if (open != null) {
-            socket = null;
-            open.close(reason);
-            log.info("Queue listener: closed");
-        }
     }
 
     @Override
@@ -294,7 +354,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
             return;
         }
         try {
-            if (!running.executeAndWait(() -> close(Disconnect.SERVER_SHUTTING_DOWN), STOP_LIMIT)) {
+            if (!running.executeAndWait(() -> ports.close(Disconnect.SERVER_SHUTTING_DOWN), STOP_LIMIT)) {
                 log.warn("Queue listener: shutdown timed out after {} s", STOP_LIMIT.toSeconds());
             }
             endSessions();
@@ -308,9 +368,9 @@ public final class QueueListener implements SmartLifecycle, DataPath, AutoClosea
     /** Runs before any bridge or queue stops, so that they can still store the wills. */
     @EventListener(ContextClosedEvent.class)
     @Order(Phases.Shutdown.PUBLISHERS)
-    void storeWills() throws InterruptedException {
+    void closePublishers() throws InterruptedException {
         if (isRunning()) {
-            io.executeAndWait(() -> context.sessions().all().forEach(Session::storeWill), STORE_GRACE);
+            io.await(context.publishers().closeForShutdown(), STOP_LIMIT);
         }
     }
 

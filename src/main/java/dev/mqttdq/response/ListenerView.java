@@ -11,11 +11,13 @@ import tools.jackson.databind.annotation.JsonNaming;
  * The state of this instance's listener.
  *
  * @param port Absent while the listener is closed
- * @param problem Why it is closed although it is enabled
+ * @param problem Why a port is closed although it is enabled
  * @param connectionCount All authenticated connections, of which the list may be a part
  * @param refusedPublishes Since the start
  * @param lastRefusal Of any client, connected or not
  * @param connections By user name and client ID
+ * @param tlsPort Absent without TLS; the same as port if there is no plain port
+ * @param refusedLogins The latest 20 that differ in user, address or reason, newest first
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -25,7 +27,17 @@ public record ListenerView(
         int connectionCount,
         long refusedPublishes,
         @Nullable LastRefusal lastRefusal,
-        List<Connection> connections) {
+        List<Connection> connections,
+        @Nullable Integer tlsPort,
+        @Nullable List<RefusedLogin> refusedLogins) {
+
+    /**
+     * @param at Of the latest attempt
+     * @param username As the client sent it; absent if it sent none, or failed before its CONNECT
+     * @param count Attempts
+     */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    public record RefusedLogin(Instant at, @Nullable String username, String address, String reason, long count) {}
 
     /**
      * @param username Absent for an anonymous client

@@ -7,6 +7,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.validation.PublishAccess;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.message.Printable;
@@ -14,6 +15,7 @@ import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.transport.TlsClients;
 import dev.mqttdq.response.Verification;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -86,6 +88,22 @@ final class ProbeVerifier implements Verifier {
             throw new IllegalArgumentException(
                     "Bridge %s unpacks batches. Choose the topic of a message inside one, such as '%s/test'"
                             .formatted(bridge.name(), Printable.of(String.valueOf(route.batchTopic()))));
+        }
+        // The probe has an internal account, which the users and rules do not restrict.
+        Optional<String> obstacle = PublishAccess.obstacle(configuration, bridge);
+        if (obstacle.isPresent()) {
+            return new Verification(
+                    bridge.name(),
+                    request.topic(),
+                    route.remoteTopic(),
+                    Verification.Outcome.FAILED,
+                    "No device can publish to this bridge, because " + obstacle.get(),
+                    0,
+                    0,
+                    0,
+                    0,
+                    null,
+                    null);
         }
         return exclusively(
                 bridge,

@@ -235,7 +235,8 @@ class MessageQueuesConfigurationTest {
 
     @Test
     void anUnsetVariableDoesNotRejectTheConfiguration() {
-        Configuration loaded = ConfigurationSources.hocon("queues.listener.users.worker = \"${EMQXDQ_WORKER}\"")
+        Configuration loaded = ConfigurationSources.hocon(
+                        "queues.listener.address = localhost, queues.listener.users.worker = \"${EMQXDQ_WORKER}\"")
                 .load();
 
         assertThat(loaded.queues().listener().users()).containsKey("worker");
@@ -348,7 +349,8 @@ class MessageQueuesConfigurationTest {
 
     @Test
     void warnsOfPasswordsThatAreNotHashedWithoutShowingThem() {
-        assertThat(ConfigurationSources.hocon("queues.listener.users.bob = \"{noop}hunter2\"")
+        assertThat(ConfigurationSources.hocon(
+                                "queues.listener.address = localhost, queues.listener.users.bob = \"{noop}hunter2\"")
                         .load()
                         .notices())
                 .singleElement()

@@ -74,9 +74,9 @@ class TypedInputTest {
             queues.jobs.topic_filter | a | belongs at 'queues.declare.<name>.topic_filter'
             queues.users.a | x | belongs at 'queues.listener.users'
             queues.enabled | true | one is 'enable'
-            listener.ssl.enable | true | 'queues.listener.ssl.bundle'
-            listener.ssl.certfile | a.crt | 'queues.listener.ssl.bundle'
-            listener.tls_port | 8883 | belongs at 'queues.listener.port'
+            listener.ssl.enable | true | 'ssl.certfile' and 'ssl.keyfile'
+            listener.certfile | a.crt | 'queues.listener.ssl.certfile'
+            listener.tls_port | 8883 | belongs at 'queues.listener.ssl.port'
             listener.password | x | 'queues.listener.users'
             listener.address | 127.0.0.1:1883 | move it to queues.listener.port
             notify.enable | true | 'notify.at'
@@ -153,9 +153,10 @@ class TypedInputTest {
             enabled = true, rules = [{ allow = true, username = a, publish = true, topics = ["#"] }] |
             """)
     void anAclThatDecidesNothingIsNamed(String listener, @Nullable String advice) {
-        List<String> findings = findings(
-                ConfigurationSources.hocon(V2_FILE + "listener { users.a = \"${EMQXDQ_HASH}\", " + listener + " }")
-                        .variable("EMQXDQ_HASH", "{pbkdf2}" + "0".repeat(96)));
+        String address = listener.equals("enabled = false") ? "" : "address = localhost, ";
+        List<String> findings = findings(ConfigurationSources.hocon(
+                        V2_FILE + "listener { " + address + "users.a = \"${EMQXDQ_HASH}\", " + listener + " }")
+                .variable("EMQXDQ_HASH", "{pbkdf2}" + "0".repeat(96)));
 
         assertThat(findings).hasSize(advice == null ? 0 : 1).allMatch(text -> text.contains(String.valueOf(advice)));
     }

@@ -11,6 +11,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.NullSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AccessTest {
 
@@ -80,6 +83,43 @@ class AccessTest {
 
         assertThat(rules.allows(WORKER, "$queue/orders")).isFalse();
         assertThat(rules.allows(WORKER, "$q/orders")).isFalse();
+    }
+
+    @Test
+    void placeholdersConfineEachClient() {
+        Access rules = access(List.of(
+                allow(null, "$queue/to-${username}"),
+                new Rule(true, null, "${username}", true, List.of("devices/${clientid}/#"))));
+        ClientName pump = new ClientName("pump", "pump");
+
+        assertThat(rules.allows(pump, "$queue/to-pump")).isTrue();
+        assertThat(rules.allows(pump, "$queue/to-fan")).isFalse();
+        assertThat(rules.allows(new ClientName("${clientid}", "pump"), "$queue/to-pump"))
+                .isFalse();
+        assertThat(rules.allowsPublishing(pump, "devices/pump/t")).isTrue();
+        assertThat(rules.allowsPublishing(pump, "devices/fan/t")).isFalse();
+        assertThat(rules.allowsPublishing(new ClientName("pump", "fan"), "devices/fan/t"))
+                .isFalse();
+    }
+
+    @ParameterizedTest
+    @NullSource
+    @ValueSource(strings = {"", "+", "#", "a/b", "a/", "/"})
+    void anUnusableValueGainsNothingAndEscapesNoDenyRule(@Nullable String name) {
+        ClientName client = new ClientName(name, "c");
+        Access allowing = access(List.of(allow(null, "d/${username}/#")));
+        Access denying = access(List.of(deny(null, "d/${username}/key"), allow(null, "#")));
+
+        assertThat(List.of("d/" + name + "/key", "d/a/key", "d//key", "d/${username}/key"))
+                .noneMatch(topic -> allowing.allows(client, topic) || denying.allows(client, topic));
+        assertThat(denying.allows(client, "other")).isTrue();
+    }
+
+    @Test
+    void aClientIdCannotSelectTheQueues() {
+        assertThat(access(List.of(allow(null, "${clientid}/#")))
+                        .allows(new ClientName(null, "$queue"), "$queue/orders"))
+                .isFalse();
     }
 
     private static Access access(List<Rule> rules) {

@@ -3,13 +3,19 @@ package dev.mqttdq.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.WireClient;
+import io.netty.handler.codec.mqtt.MqttMessageBuilders.ConnectBuilder;
 import java.io.IOException;
 import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -64,6 +70,59 @@ class ListenerLifeIT {
                 .until(() -> fixture.listener().port().equals(OptionalInt.of(other)));
         WireClient.mqtt5(other, "c").close();
         assertThat(Ports.accepts(port)).isFalse();
+    }
+
+    @Test
+    void rejectsAPortThatIsInUseAndFreesAnUnusedReservation() throws IOException {
+        fixture.start();
+        Listener active = ListenerFixture.open(port);
+        try (WireClient client = WireClient.mqtt5(port, "c");
+                ServerSocket other = new ServerSocket(0)) {
+            Listener wanted = ListenerFixture.open(other.getLocalPort());
+
+            assertThat(fixture.listener().reserve(active, wanted))
+                    .extracting(Problem::key)
+                    .containsExactly("queues.listener.port");
+            assertThat(Ports.accepts(wanted.wsPort())).isTrue();
+            fixture.listener().release();
+
+            await().until(() -> !Ports.accepts(wanted.wsPort()));
+            client.ping();
+        }
+    }
+
+    @Test
+    void reopensItsPortAfterAChangeOfAddressThatIsNotApplied() {
+        fixture.start();
+        try (WireClient client = WireClient.mqtt5(port, "c")) {
+            Listener loopback =
+                    new Listener(Switch.ON, "127.0.0.1", port, 0, true, null, Duration.ZERO, Map.of(), List.of());
+
+            assertThat(fixture.listener().reserve(ListenerFixture.open(port), loopback))
+                    .isEmpty();
+            fixture.listener().release();
+
+            await().ignoreExceptions()
+                    .untilAsserted(() -> WireClient.mqtt5(port, "d").close());
+            client.ping();
+        }
+    }
+
+    @Test
+    void ignoresCredentialsOnlyWhileThereAreNoUsers() {
+        fixture.start();
+        UnaryOperator<ConnectBuilder> factoryLogin =
+                connect -> connect.clientId("c").username("DVES_USER").password(new byte[] {'x'});
+        try (WireClient refused = WireClient.open(port);
+                WireClient accepted = WireClient.open(port)) {
+            assertThat(refused.connectCode(factoryLogin)).isNotZero();
+
+            fixture.change(settings -> ListenerFixture.withUsers(settings, true, Map.of()));
+
+            assertThat(accepted.connectCode(factoryLogin)).isZero();
+            assertThat(fixture.listener().view("", 1).connections().get(0).username())
+                    .isNull();
+        }
     }
 
     @Test

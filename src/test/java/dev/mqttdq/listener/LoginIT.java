@@ -155,16 +155,15 @@ class LoginIT {
         WebSocket socket = HttpClient.newHttpClient()
                 .newWebSocketBuilder()
                 .subprotocols("mqtt")
-                .buildAsync(
-                        URI.create("ws://127.0.0.1:" + fixture.webSocketPort() + "/mqtt"), new WebSocket.Listener() {
-                            @Override
-                            public CompletionStage<?> onBinary(WebSocket from, ByteBuffer data, boolean last) {
-                                byte[] bytes = new byte[data.remaining()];
-                                data.get(bytes);
-                                answer.complete(bytes);
-                                return WebSocket.Listener.super.onBinary(from, data, last);
-                            }
-                        })
+                .buildAsync(URI.create("ws://127.0.0.1:" + fixture.webSocketPort() + "/"), new WebSocket.Listener() {
+                    @Override
+                    public CompletionStage<?> onBinary(WebSocket from, ByteBuffer data, boolean last) {
+                        byte[] bytes = new byte[data.remaining()];
+                        data.get(bytes);
+                        answer.complete(bytes);
+                        return WebSocket.Listener.super.onBinary(from, data, last);
+                    }
+                })
                 .join();
         socket.sendBinary(ByteBuffer.wrap(HexFormat.of().parseHex("100d00044d5154540402003c000177")), true)
                 .join();

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.binding;
 
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -12,6 +13,20 @@ final class RefusalCause {
     private static final Pattern PADDING = Pattern.compile("^[\\s\\p{Z}\\p{Cf}]+|[\\s\\p{Z}\\p{Cf}]+$");
     private static final Pattern QUOTES = Pattern.compile("^[\"'“”‘’„]|[\"'“”‘’]$");
     private static final Pattern DIGIT_SEPARATOR = Pattern.compile("(?<=\\d)[,._' ](?=\\d{3}(?!\\d))");
+
+    /** By the start of a refused hash. The text is never quoted, because it may be a password. */
+    private static final List<Map.Entry<String, String>> HASH_KINDS = List.of(
+            Map.entry("\\$2[aby]?\\$", "it is a bcrypt hash; put {bcrypt} in front of it"),
+            Map.entry("[^:$]+:\\$\\w+\\$", "it is a whole line of a password file; remove the name and the colon"),
+            Map.entry("[${]argon2", "Argon2 is not supported"),
+            Map.entry("\\$6\\$.*\\$[./0-9A-Za-z]{86}$", "SHA-512 crypt, as in /etc/shadow, is not supported"),
+            Map.entry("\\$6\\$|\\$7\\$\\d+\\$", "this mosquitto hash is incomplete or damaged"),
+            Map.entry("[${]scrypt|\\$7\\$", "scrypt is not supported"),
+            Map.entry("\\$5\\$", "SHA-256 crypt is not supported"),
+            Map.entry("\\$g?y\\$", "yescrypt is not supported"),
+            Map.entry("\\$(1|apr1)\\$|\\{MD5}", "MD5 is not supported"),
+            Map.entry("(?i)\\{S?SHA[-\\d]*}", "a plain SHA digest is not supported"),
+            Map.entry("(?i)\\$?pbkdf2", "this notation of PBKDF2 is not supported"));
 
     /** Longer than any value that these repairs are meant for. */
     private static final int LONGEST = 1_000;
@@ -35,6 +50,12 @@ final class RefusalCause {
         }
         if (repairs(type, text, QUOTES)) {
             return Optional.of("the quotes are part of the value");
+        }
+        if (setting.component().getDeclaringRecord() == Listener.class && type.kind() == SettingType.Kind.SECRET) {
+            return HASH_KINDS.stream()
+                    .filter(kind -> text.matches("(?s)(" + kind.getKey() + ").*"))
+                    .map(Map.Entry::getValue)
+                    .findFirst();
         }
         return repairs(type, text, DIGIT_SEPARATOR)
                 ? Optional.of("write the digits without separators")

@@ -2,6 +2,7 @@ package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.key.KeyExpression;
 import dev.mqttdq.message.TopicTemplate;
@@ -100,10 +101,15 @@ final class StrayPlaceholders {
         return (placeholder.equals(TopicTemplate.PLACEHOLDER)
                         && setting.component().getType() == TopicTemplate.class)
                 || setting.byDefault().equals(placeholder)
+                || (isOfRule(setting) && ClientPlaceholders.occurIn(placeholder))
                 || RESERVED_LEVEL.matcher(placeholder).matches()
                 // Kafka's configuration providers expand these.
                 || (setting.component().getDeclaringRecord() == EngineSettings.Kafka.class && placeholder.contains(":"))
                 || (SiteValues.appliesTo(setting) && SitePlaceholders.occurIn(placeholder));
+    }
+
+    private static boolean isOfRule(Setting setting) {
+        return setting.component().getDeclaringRecord() == MessageQueuesSettings.Rule.class;
     }
 
     private static String name(Matcher found) {
@@ -121,9 +127,14 @@ final class StrayPlaceholders {
         if (setting.byDefault().equalsIgnoreCase("${" + name + "}")) {
             return "write " + setting.byDefault();
         }
-        if (name.matches("(?i)u|c|username|client_?id")
-                && setting.component().getDeclaringRecord() == MessageQueuesSettings.Rule.class) {
-            return "write one rule for each user or client";
+        if (name.matches("(?i)u|c|user(_?name)?|client(_?id)?")) {
+            if (isOfRule(setting)) {
+                return "write "
+                        + (name.matches("(?i)u.*") ? ClientPlaceholders.USERNAME : ClientPlaceholders.CLIENT_ID);
+            }
+            if (setting.key().matches(".*(topic|topic_filter|strip_prefix)")) {
+                return "only the listener's rules replace ${clientid} and ${username}; have each publisher put its name into its topics, and enforce that with such a rule";
+            }
         }
         if (SiteValues.appliesTo(setting) && name.matches("(?i)site[_.-]?id")) {
             return "write ${site_id}";

@@ -6,7 +6,9 @@ import dev.mqttdq.message.TopicFilter;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.Pattern;
+import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -103,14 +105,15 @@ public record MessageQueuesSettings(
      *
      * @param enabled Whether clients can connect. {@code auto} opens the port once a queue exists, or a bridge has
      *     {@code source = listener}.
-     * @param address IP address or host name to listen on, for both ports. Empty selects all interfaces. In a cluster, the peers must be
+     * @param address IP address or host name to listen on, for all ports. Empty selects all interfaces. In a cluster, the peers must be
      *     able to reach it.
      * @param port TCP port. 0 picks a free port.
-     * @param wsPort Port for MQTT over WebSocket at {@code /mqtt}. 0 disables it.
-     * @param allowAnonymous Whether clients can connect without a user name. ACL rules still apply.
-     * @param sslBundle Name of the SSL bundle ({@code spring.ssl.bundle.*}). Empty disables TLS.
+     * @param wsPort Port for MQTT over WebSocket, at any path. It uses TLS if that is enabled. 0 disables it.
+     * @param allowAnonymous Whether clients can connect without a user name. If there are no users, a client that
+     *     sends one is anonymous too. ACL rules still apply.
      * @param maxSessionExpiry Maximum time for which a disconnected client keeps its subscriptions.
-     * @param users The user's password hash, such as {@code {bcrypt}$2a$10$…}.
+     * @param users The user's password hash, such as {@code {bcrypt}$2a$10$…}, or {@code $6$…} or {@code $7$…} from
+     *     {@code mosquitto_passwd}.
      * @param rules the ACL rules in order; the first match decides, and the default is to deny
      */
     public record Listener(
@@ -118,24 +121,96 @@ public record MessageQueuesSettings(
             @Nullable String address,
             @DefaultValue("1884") @Min(0) @Max(65_535) int port,
             @DefaultValue("0") @Min(0) @Max(65_535) int wsPort,
+            ListenerSsl ssl,
             @DefaultValue("false") boolean allowAnonymous,
-            @Name("ssl.bundle") @Nullable String sslBundle,
             @DefaultValue("1h") @Min(0) Duration maxSessionExpiry,
             Map<
                             @Pattern(regexp = "[^\\u0000]+", message = "names must not be empty") String,
                             @Pattern(
                                     regexp = PASSWORD,
-                                    message = "must be a hashed password: {bcrypt}$2a$10$… or {pbkdf2}…")
+                                    message =
+                                            "must be a hashed password: {bcrypt}$2a$10$… or {pbkdf2}…, or $6$… or $7$… from mosquitto_passwd")
                             Secret>
                     users,
             List<Rule> rules) {
 
         /**
-         * The password formats that Spring Security supports without further libraries. Also matches the mask, which a client may send
-         * back, and the reference to an unset variable; neither authenticates anyone.
+         * mosquitto's password formats, and those that Spring Security supports without further libraries. Also matches
+         * the mask, which a client may send back, and the reference to an unset variable; neither authenticates anyone.
          */
         private static final String PASSWORD = "\\{bcrypt}\\$2[aby]?\\$\\d\\d\\$[./0-9A-Za-z]{53}"
+                + "|\\$(6|7\\$[1-9]\\d{0,6})\\$([+/0-9A-Za-z]{4}){1,32}([+/0-9A-Za-z]{2}==|[+/0-9A-Za-z]{3}=)?\\$[+/0-9A-Za-z]{86}=="
                 + "|\\{pbkdf2(@SpringSecurity_v5_8)?}[0-9A-Fa-f]{32,}|\\{noop}(?s:.+)|\\*{6}|\\$\\{EMQXDQ_\\w*}";
+
+        public static final String KEY = "queues.listener";
+
+        /** With TLS from a bundle on all ports, or without TLS. */
+        public Listener(
+                Switch enabled,
+                @Nullable String address,
+                int port,
+                int wsPort,
+                boolean allowAnonymous,
+                @Nullable String sslBundle,
+                Duration maxSessionExpiry,
+                Map<String, Secret> users,
+                List<Rule> rules) {
+            this(
+                    enabled,
+                    address,
+                    port,
+                    wsPort,
+                    new ListenerSsl(0, null, null, null, SslSettings.Verify.VERIFY_NONE, sslBundle),
+                    allowAnonymous,
+                    maxSessionExpiry,
+                    users,
+                    rules);
+        }
+
+        public @Nullable String sslBundle() {
+            return ssl.bundle();
+        }
+
+        /** The ports to open, starting with {@code port}. */
+        public List<Endpoint> endpoints() {
+            List<Endpoint> all = new ArrayList<>();
+            all.add(new Endpoint(KEY + ".port", address, port, ssl.isEnabled() && ssl.port() == 0, false));
+            if (ssl.port() != 0) {
+                all.add(new Endpoint(KEY + ".ssl.port", address, ssl.port(), true, false));
+            }
+            if (wsPort != 0) {
+                all.add(new Endpoint(KEY + ".ws_port", address, wsPort, ssl.isEnabled(), true));
+            }
+            return all;
+        }
+
+        /** Whether some port accepts clients without a certificate. */
+        public boolean acceptsPasswords() {
+            return !ssl.requiresClientCertificate() || ssl.port() != 0;
+        }
+    }
+
+    /**
+     * One port of the listener.
+     *
+     * @param key the setting of the port
+     * @param address null for all interfaces
+     */
+    public record Endpoint(String key, @Nullable String address, int port, boolean tls, boolean webSocket) {
+
+        /** May wait for DNS. */
+        public InetSocketAddress resolve() {
+            return address == null ? new InetSocketAddress(port) : new InetSocketAddress(address, port);
+        }
+
+        public boolean isOnAllInterfaces() {
+            return address == null || address.matches("[0.:]+");
+        }
+
+        @Override
+        public String toString() {
+            return "port " + port + (address == null ? "" : " of " + address);
+        }
     }
 
     /**
@@ -143,10 +218,10 @@ public record MessageQueuesSettings(
      *
      * @param allow Whether to allow or to deny. The first rule that matches decides.
      * @param username User that the rule applies to. Empty matches all clients, including anonymous ones.
-     * @param clientId Client ID that the rule applies to. Empty matches all.
+     * @param clientId Client ID that the rule applies to. Empty matches all. May contain {@code ${username}}.
      * @param publish Whether the rule applies to publishing instead of subscribing.
      * @param topics Topic filters: the full topic such as {@code $queue/orders} for consuming, and plain filters for
-     *     auto-creation and publishing.
+     *     auto-creation and publishing. {@code ${username}} and {@code ${clientid}} stand for those of the client.
      */
     public record Rule(
             boolean allow,

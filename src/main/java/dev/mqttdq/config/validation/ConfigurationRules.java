@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The rules that concern more than one setting. */
 public final class ConfigurationRules {
@@ -56,6 +57,7 @@ public final class ConfigurationRules {
         rules.refuseLoops();
         EngineRules.check(configuration, findings);
         SourceRules.check(configuration, findings);
+        ListenerRules.check(configuration, findings);
         CapacityRules.check(configuration, MemoryBudget.OF_PROCESS, findings);
         if (configuration.remotes().containsKey(BrokerSettings.LOCAL)) {
             findings.warn(
@@ -230,15 +232,20 @@ public final class ConfigurationRules {
         if (!topicsAreValid) {
             return;
         }
-        for (LoopFinder.Loop loop : LoopFinder.among(configuration.bridges().values())) {
+        for (LoopFinder.Loop loop : LoopFinder.among(
+                configuration.bridges().values(), broker -> ListenerRules.isListener(configuration, broker))) {
             BridgeSettings first = loop.bridges().get(0);
             String path = "bridges." + first.name() + ".remote_topic";
+            String advice =
+                    loop.bridges().stream().anyMatch(bridge -> bridge.source().isListener())
+                            ? "a remote has the listener's own port, so change one of the two ports"
+                            : "exclude them from one bridge with exclude_topic, or set site (or max_hops) there";
             String names = loop.bridges().stream().map(BridgeSettings::name).collect(Collectors.joining("', '"));
             findings.refuse(
                     path,
                     configuration.shown(path, first.remoteTopic().value()),
                     "must not create a loop: messages matching " + loop.topics() + " would circulate through '" + names
-                            + "'; exclude them from one bridge with exclude_topic, or set site (or max_hops) there");
+                            + "'; " + advice);
         }
     }
 
@@ -322,15 +329,7 @@ public final class ConfigurationRules {
         TokenRules.check(broker, findings);
         checkExactClientId(broker);
         SslSettings ssl = broker.ssl();
-        if (ssl.certfile() != null && ssl.keyfile() == null) {
-            findings.refuse(path + ".ssl.keyfile", "is required with ssl.certfile");
-        }
-        if (ssl.bundle() != null && (ssl.certfile() != null || ssl.keyfile() != null)) {
-            findings.refuse(path + ".ssl.bundle", "must not be set together with ssl.certfile or ssl.keyfile");
-        }
-        if (ssl.keyfile() != null && ssl.certfile() == null) {
-            findings.refuse(path + ".ssl.certfile", "is required with ssl.keyfile");
-        }
+        checkIdentity(path, ssl.certfile(), ssl.keyfile(), ssl.bundle(), findings);
         AccessSettings access = broker.access();
         if (access.usernameFile() != null && !broker.username().isEmpty()) {
             findings.refuse(path + ".username_file", "must not be set together with username");
@@ -349,6 +348,19 @@ public final class ConfigurationRules {
                     + " read it");
         } else if (ssl.enable() && ssl.verify() == SslSettings.Verify.VERIFY_NONE) {
             findings.warn(path + ".ssl.verify is verify_none: the broker's certificate is not verified");
+        }
+    }
+
+    static void checkIdentity(
+            String path, @Nullable Path certfile, @Nullable Path keyfile, @Nullable String bundle, Findings findings) {
+        if (certfile != null && keyfile == null) {
+            findings.refuse(path + ".ssl.keyfile", "is required with ssl.certfile");
+        }
+        if (bundle != null && (certfile != null || keyfile != null)) {
+            findings.refuse(path + ".ssl.bundle", "must not be set together with ssl.certfile or ssl.keyfile");
+        }
+        if (keyfile != null && certfile == null) {
+            findings.refuse(path + ".ssl.certfile", "is required with ssl.keyfile");
         }
     }
 

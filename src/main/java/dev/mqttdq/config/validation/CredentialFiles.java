@@ -5,6 +5,8 @@ import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.PemFiles;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.ListenerSsl;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.value.CertificateExpiry;
 import dev.mqttdq.config.value.CertificateExpiry.Role;
@@ -48,6 +50,7 @@ public final class CredentialFiles {
     public static List<Notice> check(Configuration configuration) {
         CredentialFiles files = new CredentialFiles(configuration);
         configuration.brokers().forEach(files::checkBroker);
+        files.checkListener(configuration.queues().listener().ssl());
         return files.notices;
     }
 
@@ -77,10 +80,24 @@ public final class CredentialFiles {
         authorities.stream()
                 .max(Comparator.comparing(X509Certificate::getNotAfter))
                 .ifPresent(last -> warnIfNear(CertificateExpiry.of(broker.key(), Role.CA, last)));
+        checkIdentity(broker.key(), ssl.certfile(), ssl.keyfile());
+    }
+
+    private void checkListener(ListenerSsl ssl) {
+        load(
+                        Listener.KEY + ".ssl.cacertfile",
+                        ssl.cacertfile(),
+                        file -> pem(file).getCertificates())
+                .orElse(List.of())
+                .forEach(authority -> warnIfNear(CertificateExpiry.of(Listener.KEY, Role.CA, authority)));
+        checkIdentity(Listener.KEY, ssl.certfile(), ssl.keyfile());
+    }
+
+    private void checkIdentity(String section, @Nullable Path certfile, @Nullable Path keyfile) {
         Optional<X509Certificate> certificate =
-                load(broker.key() + ".ssl.certfile", ssl.certfile(), CredentialFiles::clientCertificate);
-        certificate.ifPresent(own -> warnIfNear(CertificateExpiry.of(broker.key(), Role.OWN, own)));
-        load(broker.key() + ".ssl.keyfile", ssl.keyfile(), file -> {
+                load(section + ".ssl.certfile", certfile, CredentialFiles::ownCertificate);
+        certificate.ifPresent(own -> warnIfNear(CertificateExpiry.of(section, Role.OWN, own)));
+        load(section + ".ssl.keyfile", keyfile, file -> {
             PrivateKey key = Objects.requireNonNull(pem(file).getPrivateKey());
             if (certificate.isPresent() && !matches(key, certificate.get())) {
                 throw new IOException("the key does not match the first certificate in ssl.certfile");
@@ -108,19 +125,24 @@ public final class CredentialFiles {
         try {
             return Optional.of(loader.load(file));
         } catch (IOException | GeneralSecurityException | IllegalStateException | IllegalArgumentException e) {
-            String cause = e instanceof NoSuchFileException
-                    ? "it does not exist"
-                    : e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
             notices.add(new Notice(
                     Level.WARN,
                     key + ": cannot use "
-                            + (file + ": " + cause)
+                            + (file + ": " + cause(e))
                                     .replace(file.toString(), configuration.shown(key, file.toString()))));
             return Optional.empty();
         }
     }
 
-    private static X509Certificate clientCertificate(Path file) throws IOException {
+    /** Why a file cannot be used. */
+    public static String cause(Exception failure) {
+        if (failure instanceof NoSuchFileException) {
+            return "it does not exist";
+        }
+        return failure instanceof AccessDeniedException ? "permission denied" : String.valueOf(failure.getMessage());
+    }
+
+    private static X509Certificate ownCertificate(Path file) throws IOException {
         X509Certificate certificate = pem(file).getCertificates().get(0);
         try {
             certificate.checkValidity();
@@ -134,6 +156,11 @@ public final class CredentialFiles {
     }
 
     private static PemContent pem(Path file) throws IOException {
+        return Objects.requireNonNull(PemContent.of(pemText(file)));
+    }
+
+    /** Reads an unencrypted PEM file. For any other format, the exception says how to convert it. */
+    public static String pemText(Path file) throws IOException {
         String text = new String(RegularFile.read(file), StandardCharsets.UTF_8);
         if (text.contains("BEGIN ENCRYPTED") || text.contains("4,ENCRYPTED")) {
             throw new IOException("encrypted keys need ssl.bundle; or decrypt it with 'openssl pkey'");
@@ -142,7 +169,7 @@ public final class CredentialFiles {
             throw new IOException(
                     "it is not in PEM format; convert DER with 'openssl x509' or 'openssl pkey', and use ssl.bundle for PKCS#12");
         }
-        return Objects.requireNonNull(PemContent.of(text));
+        return text;
     }
 
     /** Whether the certificate belongs to the key. */

@@ -5,7 +5,9 @@ import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.message.FilterLevels;
+import dev.mqttdq.message.TopicFilter;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -31,6 +33,7 @@ final class IneffectiveAcl {
         List<String> subscribable = allowing.stream()
                 .filter(rule -> !rule.publish())
                 .flatMap(rule -> rule.topics().stream())
+                .map(ClientPlaceholders::forAnyClient)
                 .toList();
         if (!subscribable.isEmpty() && subscribable.stream().noneMatch(topic -> topic.startsWith("$"))) {
             findings.warn(RULES + " allows subscribing, but to no queue, and # does not match one; write"
@@ -50,7 +53,21 @@ final class IneffectiveAcl {
         List<Rule> rules = listener.rules();
         Rule rule = rules.get(index);
         String key = RULES + "[" + index + "]";
-        if (rule.allow() && rule.username() != null && !listener.users().containsKey(rule.username())) {
+        LikelyMistakes.warnOfFilters(
+                key + ".topics", rule.topics().stream().map(TopicFilter::new).toList(), findings);
+        warnOfDirection(rules, index, key, findings);
+        boolean hasCertificates = listener.ssl().requiresClientCertificate();
+        if (rule.allow()
+                && !hasCertificates
+                && listener.users().isEmpty()
+                && rule.topics().stream().anyMatch(topic -> topic.contains(ClientPlaceholders.USERNAME))) {
+            findings.warn(key + " uses ${username}, which anonymous clients lack; add queues.listener.users");
+        }
+        if (rule.allow()
+                && !hasCertificates
+                && rule.username() != null
+                && !ClientPlaceholders.occurIn(rule.username())
+                && !listener.users().containsKey(rule.username())) {
             findings.warn(key + " has no effect, because its username is not in queues.listener.users; add that user,"
                     + " or omit username to match all clients");
             return;
@@ -61,6 +78,40 @@ final class IneffectiveAcl {
                 .ifPresent(earlier ->
                         findings.warn("%s has no effect, because %s[%d] matches first; put it before that rule"
                                 .formatted(key, RULES, earlier)));
+    }
+
+    /** A deny rule that stops nothing in its own direction was probably meant for the other one. */
+    private static void warnOfDirection(List<Rule> rules, int index, String key, Findings findings) {
+        Rule deny = rules.get(index);
+        if (deny.allow()) {
+            return;
+        }
+        List<Rule> allowing = rules.stream()
+                .filter(other -> other.allow()
+                        && (other.username() == null
+                                || deny.username() == null
+                                || other.username().equals(deny.username())))
+                .filter(other -> overlap(deny, other))
+                .toList();
+        boolean hasCounterpart = rules.stream()
+                .anyMatch(other -> !other.allow()
+                        && other.publish() != deny.publish()
+                        && (other.username() == null || other.username().equals(deny.username()))
+                        && overlap(deny, other));
+        if (!hasCounterpart
+                && !allowing.isEmpty()
+                && allowing.stream().allMatch(other -> other.publish() != deny.publish())) {
+            findings.warn(
+                    key
+                            + (deny.publish()
+                                    ? " denies only publishing, and another rule allows subscribing to its topics; remove publish = true"
+                                    : " denies only subscribing, and another rule allows publishing to its topics; add publish = true"));
+        }
+    }
+
+    private static boolean overlap(Rule one, Rule other) {
+        return PublishAccess.topics(one)
+                .anyMatch(topic -> PublishAccess.topics(other).anyMatch(topic::overlaps));
     }
 
     private static boolean covers(Rule earlier, Rule later) {

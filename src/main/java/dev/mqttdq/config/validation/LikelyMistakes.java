@@ -91,7 +91,7 @@ public final class LikelyMistakes {
         return ofQueue(template, configured).stream().map(path::concat).toList();
     }
 
-    private static void warnOfFilters(String key, List<TopicFilter> filters, Findings findings) {
+    static void warnOfFilters(String key, List<TopicFilter> filters, Findings findings) {
         List<String> values = filters.stream().map(TopicFilter::value).toList();
         if (values.stream().anyMatch(filter -> filter.contains("*") || filter.endsWith("/>"))) {
             findings.warn(
@@ -100,7 +100,7 @@ public final class LikelyMistakes {
         }
         if (values.stream().anyMatch(LikelyMistakes::isCommaList)) {
             findings.warn(key + " has a comma, which is part of the topic and does not separate filters"
-                    + (key.startsWith("bridges.")
+                    + (!key.equals("topic_filter")
                             ? "; write a list, such as [\"a/1\", \"a/2\"]"
                             : "; a queue has one filter"));
         }

@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Finds forwarding loops: chains of bridges in which each receives what the previous one publishes, back to the first. Topics are traced
@@ -17,6 +18,7 @@ import java.util.Set;
 final class LoopFinder {
 
     private final List<BridgeSettings> bridges;
+    private final Predicate<BrokerSettings> isListener;
     private final int longest;
     private final Set<Step> harmless = new HashSet<>();
     private final List<Step> way = new ArrayList<>();
@@ -31,7 +33,8 @@ final class LoopFinder {
      */
     record Loop(List<BridgeSettings> bridges, String topics) {}
 
-    private LoopFinder(Collection<BridgeSettings> all) {
+    private LoopFinder(Collection<BridgeSettings> all, Predicate<BrokerSettings> isListener) {
+        this.isListener = isListener;
         bridges = all.stream()
                 .filter(bridge -> bridge.enable() && bridge.maxHops() == 0 && bridge.site() == null)
                 .toList();
@@ -44,8 +47,8 @@ final class LoopFinder {
     }
 
     /** Returns one loop for each set of bridges. */
-    static List<Loop> among(Collection<BridgeSettings> bridges) {
-        LoopFinder finder = new LoopFinder(bridges);
+    static List<Loop> among(Collection<BridgeSettings> bridges, Predicate<BrokerSettings> isListener) {
+        LoopFinder finder = new LoopFinder(bridges, isListener);
         finder.bridges.forEach(bridge -> bridge.filterTopic()
                 .all()
                 .forEach(filter -> finder.follow(bridge, TopicPattern.of(filter.delivered()))));
@@ -61,7 +64,9 @@ final class LoopFinder {
             way.add(step);
             TopicPattern published = topics.through(bridge, longest);
             bridges.stream()
-                    .filter(next -> areOne(bridge.remote(), next.source()))
+                    .filter(next -> next.source().isListener()
+                            ? isListener.test(bridge.remote())
+                            : areOne(bridge.remote(), next.source()))
                     .forEach(next -> next.filterTopic().all().stream()
                             .flatMap(filter -> published.matching(filter.delivered()).stream())
                             .forEach(taken -> follow(next, taken)));

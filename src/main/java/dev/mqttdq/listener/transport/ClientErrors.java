@@ -5,6 +5,9 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.PrematureChannelClosureException;
 import io.netty.handler.codec.http.websocketx.WebSocketHandshakeException;
 import io.netty.handler.ssl.NotSslRecordException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -13,6 +16,9 @@ import org.springframework.core.NestedExceptionUtils;
 
 /** Describes a client's transport errors in fixed words. The libraries' messages quote its bytes, even its password. */
 public final class ClientErrors {
+
+    static final String OUTSIDE_VALIDITY =
+            "the client certificate has expired or is not valid yet; renew it, or correct the system clock";
 
     private static final Pattern ALERT = Pattern.compile("(?:\\(\\w+\\) )?Received fatal alert: (\\w+)");
 
@@ -40,6 +46,13 @@ public final class ClientErrors {
     }
 
     private static String ofTls(SSLException failure) {
+        Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
+        if (root instanceof CertificateExpiredException || root instanceof CertificateNotYetValidException) {
+            return OUTSIDE_VALIDITY;
+        }
+        if (failure.getCause() instanceof CertificateException) {
+            return "the client certificate was not issued for client authentication by a CA in ssl.cacertfile";
+        }
         String message = String.valueOf(failure.getMessage());
         Matcher alert = ALERT.matcher(message);
         if (alert.matches()) {

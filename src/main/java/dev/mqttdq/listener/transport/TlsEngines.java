@@ -1,59 +1,205 @@
 package dev.mqttdq.listener.transport;
 
+import dev.mqttdq.config.settings.ListenerSsl;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.validation.CredentialFiles;
+import dev.mqttdq.config.value.CertificateExpiry;
+import dev.mqttdq.config.value.CertificateExpiry.Role;
+import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.config.value.SecretText;
+import dev.mqttdq.mqtt.transport.Causes;
+import dev.mqttdq.mqtt.transport.Certificates;
+import dev.mqttdq.mqtt.transport.TlsMaterial;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.MessageDigest;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.ssl.NoSuchSslBundleException;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
-import org.springframework.boot.ssl.SslOptions;
+import org.springframework.boot.ssl.pem.PemContent;
+import org.springframework.boot.ssl.pem.PemSslStore;
+import org.springframework.boot.ssl.pem.PemSslStoreBundle;
+import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 
 /**
- * Creates the TLS engines of connections from one SSL bundle. After a rotation, new connections use the new certificate and existing ones
- * are unaffected; an invalid update is ignored. Thread-safe.
+ * Creates the TLS engines of connections from PEM files or an SSL bundle. After a renewal, new connections use the new
+ * certificate, and existing ones are unaffected. Thread-safe, but only one thread may call {@link #renew}.
  */
 public final class TlsEngines implements Supplier<SSLEngine> {
 
     private static final Logger log = LoggerFactory.getLogger(TlsEngines.class);
+    private static final String KEY = Listener.KEY + ".ssl";
 
-    private volatile Source source;
+    private final ListenerSsl settings;
+    private final SslBundles bundles;
+    private volatile Loaded loaded;
+    private volatile List<String> unusable = List.of();
 
-    /** Uses the named bundle, which must exist and be valid, and follows its updates. */
-    public TlsEngines(SslBundles bundles, String name) {
-        source = Source.of(bundles.getBundle(name));
-        bundles.addBundleUpdateHandler(name, renewed -> renew(name, renewed));
+    /** The bundle and the texts of the files, to detect a change. */
+    private record Input(
+            @Nullable SslBundle bundle,
+            @Nullable String chain,
+            Secret key,
+            @Nullable String authorities) {}
+
+    private record Loaded(
+            Input input,
+            SslBundle identity,
+            SSLContext context,
+            List<String> fingerprints,
+            List<CertificateExpiry> expiries,
+            List<String> warnings) {}
+
+    /** @throws IOException with a message for the operator, if a file or the bundle is unusable */
+    public TlsEngines(ListenerSsl settings, SslBundles bundles) throws IOException {
+        this.settings = settings;
+        this.bundles = bundles;
+        loaded = load(read());
     }
 
-    private void renew(String name, SslBundle renewed) {
+    public ListenerSsl settings() {
+        return settings;
+    }
+
+    /** Applies changed files, unless they are unusable. May wait for the disk. */
+    public void renew() {
         try {
-            source = Source.of(renewed);
-            log.info("Queue listener: new connections use the reloaded SSL bundle {}", name);
-        } catch (RuntimeException e) {
-            log.error(
-                    "Queue listener: cannot reload SSL bundle {}; keeping the previous certificate: {}",
-                    name,
-                    e.toString());
+            Input input = read();
+            if (!input.equals(loaded.input)) {
+                Loaded renewed = load(input);
+                TlsMaterial.requireNoWorse(renewed.identity, loaded.identity);
+                loaded = renewed;
+                log.info("Queue listener: new connections use the renewed certificates");
+            }
+            unusable = List.of();
+        } catch (IOException | GeneralSecurityException e) {
+            unusable = List.of(KEY + ": " + e.getMessage()
+                    + "; the previous certificates stay in use until the next start, so replace the files");
         }
+    }
+
+    private Input read() throws IOException {
+        try {
+            return new Input(
+                    settings.bundle() == null ? null : bundles.getBundle(settings.bundle()),
+                    text("certfile", settings.certfile()),
+                    new Secret(Objects.requireNonNullElse(text("keyfile", settings.keyfile()), "")),
+                    text("cacertfile", settings.cacertfile()));
+        } catch (NoSuchSslBundleException e) {
+            throw failure(e);
+        }
+    }
+
+    private static @Nullable String text(String key, @Nullable Path file) throws IOException {
+        if (file == null) {
+            return null;
+        }
+        try {
+            return CredentialFiles.pemText(file);
+        } catch (IOException e) {
+            // The path may come from a variable, whose value is never shown.
+            throw new IOException(
+                    "cannot use ssl." + key + ": " + CredentialFiles.cause(e).replace(file.toString(), "the file"), e);
+        }
+    }
+
+    private Loaded load(Input input) throws IOException {
+        try {
+            SslBundle identity = input.bundle == null ? fromPem(input) : input.bundle;
+            List<String> fingerprints = fingerprintsOf(identity.getStores().getKeyStore());
+            List<CertificateExpiry> expiries = new ArrayList<>();
+            if (input.bundle == null) {
+                TlsMaterial.chains(identity)
+                        .forEach(own -> expiries.add(CertificateExpiry.of(Listener.KEY, Role.OWN, own)));
+            }
+            TrustManager[] trust = {};
+            if (input.authorities != null) {
+                trust = SslBundle.of(new PemSslStoreBundle(null, PemSslStoreDetails.forCertificate(input.authorities)))
+                        .getManagers()
+                        .getTrustManagers();
+                certificates(input.authorities)
+                        .forEach(ca -> expiries.add(CertificateExpiry.of(Listener.KEY, Role.CA, ca)));
+            }
+            SSLContext context = SSLContext.getInstance(identity.getProtocol());
+            context.init(identity.getManagers().getKeyManagers(), trust, null);
+            return new Loaded(input, identity, context, fingerprints, List.copyOf(expiries), warnings(identity));
+        } catch (GeneralSecurityException | IllegalStateException | IllegalArgumentException | UncheckedIOException e) {
+            throw failure(e);
+        }
+    }
+
+    private List<String> warnings(SslBundle identity) {
+        return identity.getStores().getTrustStore() == null || settings.requiresClientCertificate()
+                ? List.of()
+                : List.of(KEY + ".bundle has a trust store, but clients are not asked for a certificate; to require"
+                        + " one, set ssl.cacertfile and ssl.verify = verify_peer");
+    }
+
+    private IOException failure(Exception cause) {
+        String source = settings.bundle() == null ? "the certificate files" : "SSL bundle " + settings.bundle();
+        return new IOException("cannot use " + source + ": " + SecretText.masked(Causes.deepest(cause)), cause);
+    }
+
+    private static SslBundle fromPem(Input input) throws GeneralSecurityException {
+        List<X509Certificate> chain = certificates(Objects.requireNonNull(input.chain));
+        PrivateKey key =
+                Objects.requireNonNull(PemContent.of(input.key.value())).getPrivateKey();
+        if (key == null || !CredentialFiles.matches(key, chain.get(0))) {
+            throw new GeneralSecurityException("ssl.keyfile does not match the first certificate in ssl.certfile");
+        }
+        return SslBundle.of(new PemSslStoreBundle(PemSslStore.of(chain, key), null));
+    }
+
+    private static List<X509Certificate> certificates(String pem) {
+        return Objects.requireNonNull(PemContent.of(pem)).getCertificates();
+    }
+
+    private static List<String> fingerprintsOf(@Nullable KeyStore keys) throws GeneralSecurityException {
+        List<String> found = new ArrayList<>();
+        if (keys != null) {
+            for (String alias : Collections.list(keys.aliases())) {
+                if (keys.entryInstanceOf(alias, KeyStore.PrivateKeyEntry.class)) {
+                    byte[] encoded = keys.getCertificate(alias).getEncoded();
+                    found.add(HexFormat.of()
+                            .formatHex(MessageDigest.getInstance("SHA-256").digest(encoded)));
+                }
+            }
+        }
+        if (found.isEmpty()) {
+            throw new GeneralSecurityException("it has no private key");
+        }
+        return found;
     }
 
     @Override
     public SSLEngine get() {
-        Source current = source;
+        Loaded current = loaded;
         SSLEngine engine = current.context.createSSLEngine();
         engine.setUseClientMode(false);
-        String[] protocols = current.options.getEnabledProtocols();
+        // The login enforces the certificate, because cluster peers and probes authenticate without one.
+        engine.setWantClientAuth(settings.requiresClientCertificate());
+        String[] protocols = current.identity.getOptions().getEnabledProtocols();
         if (protocols != null) {
             engine.setEnabledProtocols(protocols);
         }
-        String[] ciphers = current.options.getCiphers();
+        String[] ciphers = current.identity.getOptions().getCiphers();
         if (ciphers != null) {
             engine.setEnabledCipherSuites(ciphers);
         }
@@ -61,34 +207,11 @@ public final class TlsEngines implements Supplier<SSLEngine> {
     }
 
     /** The SHA-256 fingerprints, in hexadecimal, of the certificates that new connections may be offered. */
-    public List<String> certificates() {
-        return source.certificates;
+    public List<String> fingerprints() {
+        return loaded.fingerprints;
     }
 
-    private record Source(SSLContext context, SslOptions options, List<String> certificates) {
-
-        static Source of(SslBundle bundle) {
-            return new Source(bundle.createSslContext(), bundle.getOptions(), certificates(bundle));
-        }
-
-        private static List<String> certificates(SslBundle bundle) {
-            try {
-                KeyStore keys = bundle.getStores().getKeyStore();
-                List<String> found = new ArrayList<>();
-                if (keys == null) {
-                    return found;
-                }
-                for (String alias : Collections.list(keys.aliases())) {
-                    if (keys.isKeyEntry(alias)) {
-                        byte[] encoded = keys.getCertificate(alias).getEncoded();
-                        found.add(HexFormat.of()
-                                .formatHex(MessageDigest.getInstance("SHA-256").digest(encoded)));
-                    }
-                }
-                return found;
-            } catch (GeneralSecurityException e) {
-                throw new IllegalStateException(e);
-            }
-        }
+    public Certificates.Served state() {
+        return new Certificates.Served(loaded.expiries, unusable, loaded.warnings);
     }
 }

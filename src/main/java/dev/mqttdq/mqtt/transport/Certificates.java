@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +21,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** Tracks the expiry of the certificates of all brokers and SSL bundles, and logs when one is near. Thread-safe. */
+/** Tracks the expiry of the certificates of brokers, the listener and SSL bundles, and logs when one is near. Thread-safe. */
 @Component
 public final class Certificates implements RuntimeWarnings {
 
@@ -29,14 +31,28 @@ public final class Certificates implements RuntimeWarnings {
     private final ConfigurationService configurations;
     private final TlsClients tls;
     private final ValidatedBundles bundles;
+    private volatile Supplier<Served> listener = () -> Served.NONE;
     private volatile @Nullable String problem;
     private volatile List<CertificateExpiry> expiries = List.of();
     private volatile List<String> warnings = List.of();
+
+    /**
+     * The state of the listener's certificate files.
+     *
+     * @param unusable why renewed files are not in use
+     */
+    public record Served(List<CertificateExpiry> expiries, List<String> unusable, List<String> warnings) {
+        public static final Served NONE = new Served(List.of(), List.of(), List.of());
+    }
 
     Certificates(ConfigurationService configurations, TlsClients tls, ValidatedBundles bundles) {
         this.bundles = bundles;
         this.configurations = configurations;
         this.tls = tls;
+    }
+
+    public void watchListener(Supplier<Served> state) {
+        listener = state;
     }
 
     /** The earliest expiry for each broker or bundle, and role. */
@@ -66,9 +82,11 @@ public final class Certificates implements RuntimeWarnings {
 
     @Scheduled(fixedDelay = 2_000)
     synchronized void refresh() {
+        Served served = listener.get();
         Stream<CertificateExpiry> ofBrokers =
                 configurations.current().brokers().stream().flatMap(broker -> tls.expiries(broker).stream());
-        expiries = List.copyOf(Stream.concat(ofBrokers, tls.bundleExpiries().stream())
+        expiries = List.copyOf(Stream.of(ofBrokers, tls.bundleExpiries().stream(), served.expiries().stream())
+                .flatMap(Function.identity())
                 .collect(Collectors.toMap(
                         one -> one.section() + " " + one.role(),
                         one -> one,
@@ -78,7 +96,8 @@ public final class Certificates implements RuntimeWarnings {
         Instant now = Instant.now();
         List<BrokerSettings> brokers = configurations.current().brokers();
         List<String> unusable = Stream.concat(
-                        bundles.problems(), brokers.stream().flatMap(broker -> tls.renewalProblem(broker).stream()))
+                        Stream.concat(bundles.problems(), served.unusable().stream()),
+                        brokers.stream().flatMap(broker -> tls.renewalProblem(broker).stream()))
                 .toList();
         List<CertificateExpiry> near =
                 expiries.stream().filter(one -> one.isNear(now)).toList();
@@ -90,6 +109,7 @@ public final class Certificates implements RuntimeWarnings {
                         .orElse(null)
                 : "a certificate or key store is unusable";
         List<String> current = new ArrayList<>(unusable);
+        current.addAll(served.warnings());
         near.forEach(one -> current.add(one.warning(now)));
         brokers.stream().flatMap(tls::skippedFiles).forEach(current::add);
         current.stream().filter(text -> !warnings.contains(text)).forEach(text -> log.warn("{}", text));

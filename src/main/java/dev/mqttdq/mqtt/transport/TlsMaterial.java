@@ -36,7 +36,7 @@ import org.springframework.boot.ssl.pem.PemSslStoreDetails;
  * @param own the chain in {@code ssl.certfile}
  * @param authorities the trusted certificates; empty if the server is not verified by them
  */
-record TlsMaterial(
+public record TlsMaterial(
         SSLContext context, SslBundle identity, List<X509Certificate> own, List<X509Certificate> authorities) {
 
     /**
@@ -59,7 +59,7 @@ record TlsMaterial(
     }
 
     /** The certificates that belong to the bundle's keys, or to the one key that it selects. */
-    static List<X509Certificate> chains(SslBundle bundle) throws GeneralSecurityException {
+    public static List<X509Certificate> chains(SslBundle bundle) throws GeneralSecurityException {
         KeyStore store = bundle.getStores().getKeyStore();
         List<X509Certificate> certificates = new ArrayList<>();
         if (store != null) {
@@ -77,7 +77,7 @@ record TlsMaterial(
     /**
      * Fails if a peer would refuse the renewed keys, but not the present ones. A wrong clock makes both look invalid.
      */
-    static void requireNoWorse(SslBundle renewed, SslBundle present) throws GeneralSecurityException {
+    public static void requireNoWorse(SslBundle renewed, SslBundle present) throws GeneralSecurityException {
         Optional<String> defect = defect(renewed);
         if (defect.isPresent() && defect(present).isEmpty()) {
             throw new GeneralSecurityException(defect.get());

@@ -46,6 +46,11 @@ class EverySettingTest {
             if (key.contains("auto_create.regular")) {
                 sources.property("mqtt-dq.queues.auto_create.lastvalue", false);
             }
+            if (key.equals("queues.listener.ssl.cacertfile")) {
+                sources.property("mqtt-dq.queues.listener.ssl.verify", "verify_peer");
+                sources.property("mqtt-dq.queues.listener.ssl.certfile", "c");
+                sources.property("mqtt-dq.queues.listener.ssl.keyfile", "k");
+            }
             return allFindings(sources).stream()
                     .filter(text -> text.startsWith(key + " ") || text.startsWith(key + ":"))
                     .toList();

@@ -1,0 +1,177 @@
+package dev.mqttdq.listener;
+
+import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.settings.ListenerSsl;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Endpoint;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.validation.ListenerResources;
+import dev.mqttdq.listener.transport.TlsEngines;
+import io.netty.channel.EventLoopGroup;
+import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.ssl.SslBundles;
+
+/**
+ * The listener's ports and certificates. A change touches only the ports that it concerns, and a port that cannot be
+ * opened does not close the others. Confined to the thread {@code queue-listener}, except for {@link #state}.
+ */
+final class ListenerPorts {
+
+    private static final Logger log = LoggerFactory.getLogger(ListenerPorts.class);
+
+    private final ListenerContext context;
+    private final EventLoopGroup loops;
+    private final SslBundles bundles;
+    private final Map<Address, ListenerSocket> open = new HashMap<>();
+    private final Map<Address, ListenerSocket> reserved = new HashMap<>();
+    private @Nullable TlsEngines reservedTls;
+    private volatile State state = State.CLOSED;
+
+    private record Address(@Nullable String host, int port) {
+        static Address of(Endpoint endpoint) {
+            return new Address(endpoint.address(), endpoint.port());
+        }
+    }
+
+    /** @param ports the bound port of each open endpoint, in the order of the settings */
+    record State(Map<Endpoint, Integer> ports, @Nullable TlsEngines tls) {
+        static final State CLOSED = new State(Map.of(), null);
+
+        /** The first open port without WebSocket. */
+        @Nullable
+        Integer port(Predicate<Endpoint> selected) {
+            return ports.keySet().stream()
+                    .filter(one -> !one.webSocket() && selected.test(one))
+                    .findFirst()
+                    .map(ports::get)
+                    .orElse(null);
+        }
+    }
+
+    ListenerPorts(ListenerContext context, EventLoopGroup loops, SslBundles bundles) {
+        this.context = context;
+        this.loops = loops;
+        this.bundles = bundles;
+    }
+
+    State state() {
+        return state;
+    }
+
+    /**
+     * Binds the new ports and loads the new certificates, for {@link #apply}. Unchanged settings are not checked, so
+     * that a site whose port is closed can still revoke a user.
+     */
+    List<Problem> reserve(Listener active, Listener wanted) {
+        List<Problem> problems = new ArrayList<>();
+        if (wanted.ssl().isEnabled() && !wanted.ssl().equals(active.ssl())) {
+            reservedTls = load(wanted.ssl(), problems);
+        }
+        for (Endpoint endpoint : wanted.endpoints()) {
+            Address address = Address.of(endpoint);
+            if (!open.containsKey(address)
+                    && !reserved.containsKey(address)
+                    && !active.endpoints().contains(endpoint)) {
+                // The same port cannot be bound on one interface and on all of them at once.
+                open.forEach((other, socket) -> {
+                    if (other.port == address.port && address.port != 0) {
+                        socket.unbind();
+                    }
+                });
+                try {
+                    reserved.put(address, new ListenerSocket(endpoint.resolve(), context, loops));
+                } catch (IOException e) {
+                    problems.add(ListenerResources.cannotListen(endpoint, e));
+                }
+            }
+        }
+        return problems;
+    }
+
+    /** Frees the unused reservations. Call {@link #apply} next, which rebinds a port that made way for one. */
+    void release() {
+        reserved.values().forEach(ListenerSocket::unbind);
+        reserved.clear();
+        reservedTls = null;
+    }
+
+    /** Opens these endpoints, and closes all others. Returns why some could not be opened. */
+    List<Problem> apply(List<Endpoint> endpoints, ListenerSsl ssl) {
+        List<Problem> problems = new ArrayList<>();
+        TlsEngines tls = endpoints.stream().anyMatch(Endpoint::tls) ? load(ssl, problems) : null;
+        List<Endpoint> usable =
+                endpoints.stream().filter(one -> tls != null || !one.tls()).toList();
+        Map<Address, ListenerSocket> obsolete = new HashMap<>(open);
+        usable.forEach(endpoint -> obsolete.remove(Address.of(endpoint)));
+        open.keySet().removeAll(obsolete.keySet());
+        obsolete.values().forEach(ListenerSocket::unbind);
+        Map<Endpoint, Integer> ports = new LinkedHashMap<>();
+        for (Endpoint endpoint : usable) {
+            try {
+                ports.put(endpoint, serve(endpoint, endpoint.tls() ? tls : null));
+            } catch (IOException e) {
+                problems.add(ListenerResources.cannotListen(endpoint, e));
+            }
+        }
+        state = new State(ports, tls);
+        closeAll(obsolete, Disconnect.ADMINISTRATIVE_ACTION);
+        return problems;
+    }
+
+    private int serve(Endpoint endpoint, @Nullable TlsEngines tls) throws IOException {
+        Address address = Address.of(endpoint);
+        ListenerSocket socket = open.containsKey(address) ? open.get(address) : reserved.remove(address);
+        if (socket == null) {
+            socket = new ListenerSocket(endpoint.resolve(), context, loops);
+        }
+        open.put(address, socket);
+        socket.serve(tls, endpoint.webSocket());
+        if (!state.ports.containsKey(endpoint)) {
+            log.info(
+                    "Queue listener: listening on port {}{}{}",
+                    socket.port(),
+                    endpoint.webSocket() ? " for WebSocket" : "",
+                    endpoint.tls() ? " with TLS" : "");
+        }
+        return socket.port();
+    }
+
+    private @Nullable TlsEngines load(ListenerSsl ssl, List<Problem> problems) {
+        for (TlsEngines known : Arrays.asList(state.tls, reservedTls)) {
+            if (known != null && known.settings().equals(ssl)) {
+                return known;
+            }
+        }
+        try {
+            return new TlsEngines(ssl, bundles);
+        } catch (IOException e) {
+            problems.add(new Problem(Listener.KEY + ".ssl", null, String.valueOf(e.getMessage())));
+            return null;
+        }
+    }
+
+    void close(Disconnect reason) {
+        state = State.CLOSED;
+        release();
+        open.values().forEach(ListenerSocket::unbind);
+        closeAll(open, reason);
+        open.clear();
+    }
+
+    private static void closeAll(Map<Address, ListenerSocket> sockets, Disconnect reason) {
+        sockets.forEach((address, socket) -> {
+            socket.close(reason);
+            log.info("Queue listener: closed port {}", address.port);
+        });
+    }
+}

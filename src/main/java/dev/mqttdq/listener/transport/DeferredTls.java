@@ -1,0 +1,59 @@
+package dev.mqttdq.listener.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.ssl.SslHandler;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
+
+/**
+ * Holds a connection's first bytes until it may start its TLS handshake. A silent connection therefore gets no turn,
+ * and a client that gives up while it waits has cost no handshake. Confined to the connection's event loop.
+ */
+public final class DeferredTls extends ByteToMessageDecoder {
+
+    /** More than a usual ClientHello. Up to here, reading continues so that a close is noticed. */
+    private static final int MAX_HELD_BYTES = 4096;
+
+    private final Supplier<SSLEngine> engines;
+    private final Executor turn;
+    private final Executor handshakes;
+    private boolean queued;
+
+    /**
+     * @param turn runs a task on the event loop when it is this connection's turn
+     * @param handshakes runs the cryptography of the handshake
+     */
+    public DeferredTls(Supplier<SSLEngine> engines, Executor turn, Executor handshakes) {
+        this.engines = engines;
+        this.turn = turn;
+        this.handshakes = handshakes;
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+        if (in.readableBytes() >= MAX_HELD_BYTES) {
+            ctx.channel().config().setAutoRead(false);
+        }
+        if (!queued) {
+            queued = true;
+            turn.execute(() -> start(ctx));
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        // The inherited method would request more input, whatever the limit.
+    }
+
+    private void start(ChannelHandlerContext ctx) {
+        SslHandler tls = new SslHandler(engines.get(), handshakes);
+        // The login deadline covers the handshake.
+        tls.setHandshakeTimeoutMillis(0);
+        ctx.channel().config().setAutoRead(true);
+        ctx.pipeline().replace(this, null, tls);
+    }
+}
