@@ -91,7 +91,8 @@ final class BridgePartitions {
                         queue.sync() == Sync.ALWAYS,
                         queue.keep() == Keep.LATEST ? Use.LATEST_OF_BRIDGE : Use.BRIDGE,
                         new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, maxAge))
-                .committingEvery(queue.commitInterval());
+                .committingEvery(queue.commitInterval())
+                .waitingWhenFull(queue.whenFull() == StorageSettings.WhenFull.WAIT);
     }
 
     /** Opens all partitions in parallel. Completes normally even if some fail, so that the caller can close the others. */

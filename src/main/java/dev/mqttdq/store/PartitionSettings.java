@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param priority the priority of a queue's message, from 0 to 9; null for no priorities. If it differs from the previous function,
  *     all messages are read again. Its {@code toString} must identify it across processes.
  * @param commitInterval how long the caller collects messages before it appends them; the log then saves writes in turn
+ * @param waitsWhenFull whether appends wait at {@code maxTotalBytes}, so that nothing is dropped
  */
 public record PartitionSettings(
         long segmentBytes,
@@ -24,7 +25,11 @@ public record PartitionSettings(
         Use use,
         QueueLimits limits,
         @Nullable ToIntFunction<BridgeMessage> priority,
-        Duration commitInterval) {
+        Duration commitInterval,
+        boolean waitsWhenFull) {
+
+    /** The problem of a partition while appends wait at its limit. */
+    public static final String FULL = "it has reached queue.max_total_bytes, and queue.when_full is wait";
 
     private static final long QUEUE_SEGMENT_BYTES = 16L * 1024 * 1024;
 
@@ -55,7 +60,7 @@ public record PartitionSettings(
             Use use,
             QueueLimits limits,
             @Nullable ToIntFunction<BridgeMessage> priority) {
-        this(segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, Duration.ZERO);
+        this(segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, Duration.ZERO, false);
     }
 
     public PartitionSettings(long segmentBytes, long maxTotalBytes, boolean syncAlways, Use use, QueueLimits limits) {
@@ -75,11 +80,18 @@ public record PartitionSettings(
 
     /** A copy with this priority function, or none. */
     public PartitionSettings preferring(@Nullable ToIntFunction<BridgeMessage> other) {
-        return new PartitionSettings(segmentBytes, maxTotalBytes, syncAlways, use, limits, other, commitInterval);
+        return new PartitionSettings(
+                segmentBytes, maxTotalBytes, syncAlways, use, limits, other, commitInterval, waitsWhenFull);
     }
 
     /** A copy with this commit interval. */
     public PartitionSettings committingEvery(Duration interval) {
-        return new PartitionSettings(segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, interval);
+        return new PartitionSettings(
+                segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, interval, waitsWhenFull);
+    }
+
+    public PartitionSettings waitingWhenFull(boolean waits) {
+        return new PartitionSettings(
+                segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, commitInterval, waits);
     }
 }

@@ -63,6 +63,9 @@ class SourcesConfigurationTest {
     @CsvSource(delimiter = '|', textBlock = """
             listener.enabled = false                                | needs queues.listener.enabled
             listener.rules = [{ allow = false, topics = [a] }]      | is set more than once
+            bridges.up { source = local, queue.when_full = wait }   | only with source = listener
+            bridges.up { unbatch = true, queue.when_full = wait }   | cannot be wait with unbatch
+            bridges.up.queue { keep = latest, when_full = wait }    | cannot be wait with queue.keep
             bridges.up.restore_retained = true                      | keeps no retained messages
             bridges.up { source = cloud, remote = listener }        | declare a message queue
             queues.declare.q { topic_filter = q, source = clod }    | or a name in remotes

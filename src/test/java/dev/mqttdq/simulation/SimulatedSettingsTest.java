@@ -40,6 +40,7 @@ class SimulatedSettingsTest {
     private static final Set<String> DERIVED = Set.of(
             "profile_limits",
             "session_expiry_s",
+            "queue.when_full",
             "enable",
             "renamed_from",
             "batch.topic",

@@ -12,6 +12,7 @@ import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.mqtt.client.LinkWarning;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.PartitionSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -149,7 +150,10 @@ public final class StatusRules {
             return Finding.NO_OWNER;
         }
         if (bridge.buffers().stream().anyMatch(BufferSnapshot::broken)) {
-            return Finding.STORE_BROKEN;
+            boolean onlyFull = bridge.buffers().stream()
+                    .filter(BufferSnapshot::broken)
+                    .allMatch(buffer -> PartitionSettings.FULL.equals(buffer.problem()));
+            return onlyFull ? Finding.QUEUE_FULL : Finding.STORE_BROKEN;
         }
         if (warning(bridge, BridgeWarnings.TASK_FAILED) != null) {
             return Finding.TASK_FAILED;
@@ -352,6 +356,11 @@ public final class StatusRules {
                 StatusRules::storeProblem,
                 "A queue partition cannot store messages",
                 "Free disk space or fix the permissions of the volume; the {source} keeps the messages" + " meanwhile"),
+        QUEUE_FULL(
+                BridgeStatus.ERROR,
+                StatusRules::remoteProblem,
+                "A queue partition is full, so publishers wait",
+                "Restore or speed up delivery to the remote, or raise queue.max_total_bytes"),
         TASK_FAILED(
                 BridgeStatus.ERROR, StatusRules::warningProblem, "An internal error may have stopped the bridge", null),
         SUBSCRIPTION_REFUSED(

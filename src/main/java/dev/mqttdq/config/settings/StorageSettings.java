@@ -14,7 +14,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param baseDir Queue directory, relative to the data directory. A partition is stored in
  *     {@code <base_dir>/<bridge>/<index>}.
  * @param segBytes Maximum size of a segment file. Alias: {@code queue_seg_bytes}.
- * @param maxTotalBytes Maximum size of each partition. At the limit, the oldest messages are dropped.
+ * @param maxTotalBytes Maximum size of each partition. At the limit, {@code when_full} applies.
+ * @param whenFull {@code drop_oldest} drops the oldest messages of a full partition ({@code overflow}). {@code wait} keeps
+ *     them, and withholds acknowledgements until there is room. It needs {@code source = listener}.
  * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
  * @param keep {@code latest} keeps only the newest queued message per topic, and counts the others as {@code replaced}.
  * @param maxAge Messages older than this are dropped ({@code too_old}). 0 means no limit.
@@ -30,6 +32,7 @@ public record StorageSettings(
         @DefaultValue("emqx_bridge_mqtt_dq") Path baseDir,
         @DefaultValue("100MB") long segBytes,
         @Live @DefaultValue("1GB") long maxTotalBytes,
+        @Live @Quiet @DefaultValue("drop_oldest") WhenFull whenFull,
         @Live @DefaultValue("64MB") @Min(0) long deadLetterBytes,
         @Live @DefaultValue("all") Keep keep,
         @Live @DefaultValue("0") @Min(0) Duration maxAge,
@@ -37,6 +40,12 @@ public record StorageSettings(
         @DefaultValue("always") Sync sync,
         @Quiet @DefaultValue("0") @Min(0) @Max(10_000) Duration commitInterval,
         @Quiet @DefaultValue("0") @Min(0) Duration keepDelivered) {
+
+    /** What happens at {@link #maxTotalBytes}. */
+    public enum WhenFull {
+        DROP_OLDEST,
+        WAIT
+    }
 
     /** Which messages stay in the backlog. */
     public enum Keep {

@@ -9,7 +9,6 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.value.Profile;
-import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.TopicFilter;
 import java.util.List;
 import java.util.Optional;
@@ -34,6 +33,7 @@ public final class SourceRules {
                         + " loses acknowledged messages; remove the setting");
             }
         }
+        configuration.bridges().values().forEach(bridge -> checkWhenFull(bridge, findings));
         configuration.queues().declared().forEach((name, queue) -> {
             String path = SettingsTree.item("queues.declare", name);
             problem(configuration, queue, true).ifPresent(rule -> findings.refuse(path + ".source", rule));
@@ -49,26 +49,34 @@ public final class SourceRules {
         }
     }
 
+    private static void checkWhenFull(BridgeSettings bridge, Findings findings) {
+        if (bridge.queue().whenFull() != StorageSettings.WhenFull.WAIT) {
+            return;
+        }
+        String key = "bridges." + bridge.name() + ".queue.when_full";
+        if (!bridge.source().isListener()) {
+            findings.refuse(
+                    key,
+                    "can be wait only with source = listener, because a broker drops the messages that wait too long");
+        } else if (bridge.unbatch()) {
+            findings.refuse(
+                    key, "cannot be wait with unbatch = true, because one full partition would stop all senders");
+        } else if (bridge.queue().keep() == StorageSettings.Keep.LATEST) {
+            findings.refuse(
+                    key, "cannot be wait with queue.keep = latest, because a new value could not replace the old one");
+        }
+    }
+
     private static void checkListener(
             Configuration configuration, String path, List<TopicFilter> filters, Findings findings) {
         MessageQueuesSettings.Listener listener = configuration.queues().listener();
-        boolean allowed = listener.rules().stream()
-                .filter(rule -> rule.allow() && rule.publish())
-                .flatMap(rule -> rule.topics().stream())
-                .map(FilterLevels::new)
-                .anyMatch(
-                        topic -> filters.stream().anyMatch(filter -> topic.overlaps(new FilterLevels(filter.value()))));
         if (listener.enabled() == MessageQueuesSettings.Switch.OFF) {
             findings.refuse(
                     path + ".source",
                     "needs queues.listener.enabled = auto or true; with Helm, set that chart value to true");
-        } else if (!listener.allowAnonymous() && listener.users().isEmpty()) {
-            findings.warn(
-                    path + " receives nothing, because nobody can connect to the listener; add queues.listener.users");
-        } else if (!allowed) {
-            findings.warn(
-                    path
-                            + " receives nothing, because no rule in queues.listener.rules has allow = true and publish = true for its topics");
+        } else {
+            PublishAccess.obstacle(listener, filters)
+                    .ifPresent(cause -> findings.warn(path + " receives nothing, because " + cause));
         }
     }
 

@@ -93,7 +93,16 @@ final class LogWriter {
     }
 
     boolean isOverflowing() {
-        return log.totals().diskShare() > settings.maxTotalBytes();
+        return !settings.waitsWhenFull() && log.totals().diskShare() > settings.maxTotalBytes();
+    }
+
+    /** How much may be appended now; 0 if appends have to wait. An empty partition always accepts a message. */
+    long roomBytes() {
+        if (!settings.waitsWhenFull()) {
+            return Long.MAX_VALUE;
+        }
+        Totals totals = log.totals();
+        return Math.max(totals.messages() == 0 ? 1 : 0, settings.maxTotalBytes() - totals.diskShare());
     }
 
     boolean needsCheckpoint() {

@@ -117,7 +117,7 @@ final class PartitionWorker {
         LogWriter open = store;
         if (open != null) {
             serveReads(open.content());
-            if (!appends.isEmpty()) {
+            if (canAppend()) {
                 storing.start(() -> appends.writeBatch(open));
             }
             limiting.attempt(() -> context.withHeapPermit(() -> {
@@ -129,6 +129,15 @@ final class PartitionWorker {
             reclaimIfDue(open);
         }
         updateSnapshot();
+    }
+
+    private boolean canAppend() {
+        return !appends.isEmpty() && !isFull();
+    }
+
+    /** Any settlement starts a round, so a full partition needs no retries. */
+    private boolean isFull() {
+        return store != null && store.roomBytes() == 0;
     }
 
     private void open() {
@@ -199,6 +208,9 @@ final class PartitionWorker {
                 problem = step.failure().getMessage();
             }
         }
+        if (problem == null && isFull()) {
+            problem = PartitionSettings.FULL;
+        }
         snapshot = store == null ? PartitionSnapshot.empty(problem, true) : store.snapshot(problem);
     }
 
@@ -207,7 +219,7 @@ final class PartitionWorker {
         if (store == null) {
             return opening.waitNanos(0);
         }
-        long wait = Math.min(IDLE, storing.waitNanos(appends.isEmpty() ? IDLE : 0));
+        long wait = Math.min(IDLE, isFull() ? IDLE : storing.waitNanos(appends.isEmpty() ? IDLE : 0));
         wait = Math.min(wait, limiting.waitNanos(store.content().limits().waitNanos()));
         wait = Math.min(
                 wait, reading.waitNanos(reads.hasPoll() ? store.content().nextDueNanos() : IDLE));
@@ -229,7 +241,7 @@ final class PartitionWorker {
         }
         LogWriter open = store;
         if (open != null) {
-            while (!appends.isEmpty() && storing.failure() == null && !storing.isInFlight()) {
+            while (canAppend() && storing.failure() == null && !storing.isInFlight()) {
                 storing.start(() -> appends.writeBatch(open));
             }
             if (open.needsCheckpoint() && checkpointing.failure() == null) {

@@ -61,7 +61,8 @@ final class PendingAppends {
 
     /** Writes the oldest messages. The previous batch must be complete. */
     CompletableFuture<Void> writeBatch(LogWriter store) {
-        List<Append> batch = nextBatch(Math.min(MAX_BATCH_BYTES, store.log().maxBatchBytes()));
+        long maxBytes = Math.min(MAX_BATCH_BYTES, store.log().maxBatchBytes());
+        List<Append> batch = nextBatch(Math.min(maxBytes, store.roomBytes()));
         boolean large = batch.stream().mapToLong(Append::bound).sum() > LARGE_BATCH_BYTES;
         CompletableFuture<Void> written =
                 large ? context.callWithHeapPermit(() -> store.append(batch)) : store.append(batch);

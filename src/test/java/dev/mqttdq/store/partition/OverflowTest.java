@@ -20,6 +20,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +43,28 @@ class OverflowTest {
 
     @TempDir
     Path directory;
+
+    @Test
+    void aPartitionThatWaitsWhenFullDropsNothing() {
+        try (QueueFixture queue = QueueFixture.open(directory, SMALL.waitingWhenFull(true))) {
+            List<CompletableFuture<Void>> appends = Stream.generate(() -> QueueFixture.message(new byte[100_000]))
+                    .limit(30)
+                    .map(queue::appendAsync)
+                    .toList();
+            Awaitility.await()
+                    .until(() ->
+                            PartitionSettings.FULL.equals(queue.queue.snapshot().problem()));
+            assertThat(queue.queue.snapshot().messages()).isBetween(15L, 22L);
+            assertThat(appends.get(29)).isNotDone();
+
+            queue.publish(queue.take(15));
+
+            QueueFixture.await(appends.get(29));
+            assertThat(queue.takeAll()).hasSize(15);
+            assertThat(queue.counters.drop(DropReason.OVERFLOW)).isZero();
+            assertThat(queue.settledSnapshot().problem()).isNull();
+        }
+    }
 
     @Test
     void keepsTheNewestAndCountsTheOthersOneByOne() {
