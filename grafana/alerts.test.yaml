@@ -557,6 +557,35 @@ tests:
               description: Find the source of the connections, or add an instance.
               runbook: docs/operations/alerts.md#mqttdqlistenerfull
 
+  - name: lasting refusals and orphans alert, and a single refusal does not
+    interval: 1m
+    input_series:
+      - series: mqtt_dq_listener_refused_publishes_total{instance="a", reason="denied"}
+        values: 0x66 1x10
+      - series: mqtt_dq_listener_refused_publishes_total{instance="b", reason="denied"}
+        values: 0+1x80
+      - series: mqtt_dq_orphaned_queues{instance="a"}
+        values: 0x80
+      - series: mqtt_dq_orphaned_queues{instance="b"}
+        values: 1x80
+    alert_rule_test:
+      - eval_time: 70m
+        alertname: MqttDqListenerRefusesPublishes
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: b}
+            exp_annotations:
+              summary: The listener of b keeps refusing published messages
+              description: The status and the log name the client, the topic and the remedy.
+              runbook: docs/operations/alerts.md#mqttdqlistenerrefusespublishes
+      - eval_time: 70m
+        alertname: MqttDqOrphanedQueue
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: b}
+            exp_annotations:
+              summary: Instance b has the queue of a removed bridge
+              description: Run the status command to count its messages. To deliver them, restore the bridge or name it in renamed_from.
+              runbook: docs/operations/alerts.md#mqttdqorphanedqueue
+
   - name: a canary alerts after failing for 15 minutes, and not if it is only unverified
     interval: 1m
     input_series:

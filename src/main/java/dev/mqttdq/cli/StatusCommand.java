@@ -1,6 +1,7 @@
 package dev.mqttdq.cli;
 
 import dev.mqttdq.batch.BatchStats;
+import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
@@ -12,12 +13,15 @@ import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.StatusResponse;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 @Command(name = "status", description = "Show the bridges and queues of a running service.")
@@ -40,7 +44,9 @@ final class StatusCommand implements Callable<Integer> {
         ServiceClient service = address.client(terminal);
         ObjectNode body = (ObjectNode) service.get(ServiceClient.BRIDGE_API + "/status");
         StatusResponse status = Responses.read(body, StatusResponse.class);
-        JsonNode bridges = service.get(ServiceClient.BRIDGE_API + "/bridges").path("bridges");
+        JsonNode overview = service.get(ServiceClient.BRIDGE_API + "/bridges");
+        JsonNode bridges = overview.path("bridges");
+        ArrayNode orphans = orphansWithMessages(service, overview.path("orphans"));
         JsonNode queues = QueuesCommand.all(service, terminal);
         // The API's status covers only bridges.
         boolean ok = status.status().equals("ok")
@@ -50,13 +56,50 @@ final class StatusCommand implements Callable<Integer> {
         String overall = ok ? "ok" : "degraded";
         if (json) {
             terminal.out()
-                    .println(Json.pretty(
-                            body.put("status", overall).set("bridges", bridges).set("queues", queues)));
+                    .println(Json.pretty(body.put("status", overall)
+                            .set("bridges", bridges)
+                            .set("queues", queues)
+                            .set("orphans", orphans)));
         } else {
             terminal.out().println("Status: " + overall);
             print(status, Responses.readAll(bridges, BridgeSummary.class), queues);
+            printOrphans(orphans);
         }
         return ok ? ExitCode.OK : ExitCode.REMAINS;
+    }
+
+    /** An orphan that cannot be counted may hold messages too. */
+    private static ArrayNode orphansWithMessages(ServiceClient service, JsonNode all) {
+        ArrayNode found = JsonNodeFactory.instance.arrayNode();
+        for (String bridge : new TreeSet<>(all.findValuesAsString("bridge"))) {
+            try {
+                long messages = service.get(ServiceClient.BRIDGE_API + "/orphans/" + ServiceClient.encode(bridge))
+                        .path("messages")
+                        .asLong();
+                if (messages > 0) {
+                    found.addObject().put("bridge", bridge).put("messages", messages);
+                }
+            } catch (CommandFailure e) {
+                found.addObject().put("bridge", bridge).put("problem", e.getMessage());
+            }
+        }
+        return found;
+    }
+
+    private void printOrphans(ArrayNode orphans) {
+        if (!orphans.isEmpty()) {
+            terminal.out().println();
+            terminal.table(
+                    List.of("ORPHANED-QUEUE", "MESSAGES", "NOTE"),
+                    orphans.valueStream()
+                            .map(
+                                    orphan -> List.of(
+                                            orphan.path("bridge").asString(),
+                                            orphan.path("messages").asString("-"),
+                                            orphan.path("problem")
+                                                    .asString(
+                                                            "To deliver them, restore the bridge or name it in renamed_from"))));
+        }
     }
 
     private void print(StatusResponse status, List<BridgeSummary> bridges, JsonNode queues) {
