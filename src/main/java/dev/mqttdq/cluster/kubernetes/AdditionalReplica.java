@@ -4,6 +4,7 @@ import dev.mqttdq.cluster.view.PeerException;
 import dev.mqttdq.cluster.view.ReplicaState;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.lifecycle.DrainReport;
 import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
@@ -38,6 +39,7 @@ final class AdditionalReplica extends Replica {
 
     private final ScaleDown scaleDown;
     private final ShutdownDrain drain;
+    private final ListenerSources listener;
     /** Keeps the last count of a queue that has moved: its dead letters stay on this volume. */
     private final Map<String, Long> deadLetters = new HashMap<>();
 
@@ -47,10 +49,11 @@ final class AdditionalReplica extends Replica {
     private volatile boolean ready;
     private volatile boolean drainRecorded;
 
-    AdditionalReplica(Context context, ScaleDown scaleDown, ShutdownDrain drain) {
+    AdditionalReplica(Context context, ScaleDown scaleDown, ShutdownDrain drain, ListenerSources listener) {
         super(context);
         this.scaleDown = scaleDown;
         this.drain = drain;
+        this.listener = listener;
         waitingSince = context.nanoTime().getAsLong();
         // Outside cluster mode, this pod would use the first replica's client IDs.
         context.configurations().holdClusterMode(true);
@@ -104,6 +107,7 @@ final class AdditionalReplica extends Replica {
                     JOIN_TIMEOUT.toMinutes());
         }
         context.managers().forEach(LifecycleManager::activate);
+        listener.setStandby(false);
         joined = true;
         log.info("Joined the cluster");
     }
@@ -130,6 +134,8 @@ final class AdditionalReplica extends Replica {
     }
 
     private void standBy() {
+        // During a rolling update the pod is ready while in standby, so a Service may send devices here.
+        listener.setStandby(true);
         StatefulSetPod pod = context.pod();
         boolean listed = pod.isListed(context.cluster());
         String reason = listed

@@ -5,6 +5,7 @@ import dev.mqttdq.cluster.view.PeerClient;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.reload.KubernetesEvents;
 import dev.mqttdq.config.source.ServiceProperties;
+import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.ScaleDown;
 import dev.mqttdq.queues.MessageQueues;
@@ -61,9 +62,10 @@ class StatefulSetConfiguration {
     }
 
     @Bean
-    Replica replica(Replica.Context context, ScaleDown scaleDown, ShutdownDrain drain, MeterRegistry meters) {
+    Replica replica(
+            Replica.Context context, ScaleDown scaleDown, ShutdownDrain drain, Flows flows, MeterRegistry meters) {
         if (!context.pod().isFirst()) {
-            return new AdditionalReplica(context, scaleDown, drain);
+            return new AdditionalReplica(context, scaleDown, drain, flows.listenerSources());
         }
         FirstReplica first = new FirstReplica(context);
         Gauge.builder("mqtt_dq_cluster_undrained_replicas", first::undrainedCount)
