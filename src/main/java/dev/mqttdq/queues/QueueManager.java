@@ -225,7 +225,14 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     private QueueView awaitSubscribed(String name) {
         ManagedQueue queue = queue(name);
-        context.network().platform().waiter().awaitCompletion(queue.subscribed());
+        CompletableFuture<?> subscribed = queue.subscribed();
+        context.network().platform().waiter().awaitCompletion(subscribed);
+        // An instance that does not know the queue would acknowledge publishes without storing them in it.
+        if (followed().isListener(queue.definition().settings().sourceName())
+                && Boolean.FALSE.equals(subscribed.getNow(null))) {
+            throw notReady(
+                    "The queue exists, but may miss messages until every instance has confirmed it. Check the cluster status");
+        }
         return queue.view();
     }
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.WireClient;
+import io.netty.handler.codec.mqtt.MqttMessageType;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -49,6 +51,30 @@ class KafkaListenerIT {
                 assertThat(cloud.log().outOfOrder()).isEmpty();
                 assertThat(other.queue("jobs").at("/stats/messages").asInt())
                         .isGreaterThanOrEqualTo(near.acknowledgedCount() + far.acknowledgedCount());
+            }
+            site.assertNoBugIsLogged();
+        }
+    }
+
+    @Test
+    void aNewQueueMissesNothingThatAnyInstanceAcknowledges(@TempDir Path directory) {
+        String config = Site.bridge("a", "a/#", "source = listener")
+                + "queues.listener.rules = [{ allow = true, publish = true, topics = [\"a/#\"] }]";
+        try (Site site = new Site(KafkaCluster.shared(), "new-queue", directory, 2, config)) {
+            site.startAll();
+            Site.Instance creator = site.any();
+            try (WireClient device = WireClient.mqtt5(site.other(creator).listenerPort, "device")) {
+                for (int id = 1; id <= 6; id++) {
+                    String name = "q" + id;
+                    creator.process().queues().createRegular(name, "a/" + name, "\"source\": \"listener\"");
+
+                    device.publish("a/" + name, "x", 1, id);
+
+                    assertThat(device.nextReply(MqttMessageType.PUBACK, id)).isZero();
+                    Site.eventually(() -> assertThat(
+                                    creator.queue(name).at("/stats/messages").asInt())
+                            .isOne());
+                }
             }
             site.assertNoBugIsLogged();
         }

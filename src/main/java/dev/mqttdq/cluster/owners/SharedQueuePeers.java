@@ -5,6 +5,7 @@ import dev.mqttdq.cluster.view.PeerClient;
 import dev.mqttdq.cluster.view.PeerException;
 import dev.mqttdq.cluster.view.QueueNode;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.ServerAddress;
@@ -12,6 +13,7 @@ import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Instances.Request;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
+import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.engine.Engine;
@@ -43,6 +45,7 @@ public final class SharedQueuePeers extends RemoteQueues {
     private final Map<Member, PeerListenerEndpoint> entrances = new ConcurrentHashMap<>();
 
     private volatile boolean relaysToBridges;
+    private volatile boolean loadedQueues;
 
     public SharedQueuePeers(
             LocalNode self,
@@ -60,6 +63,9 @@ public final class SharedQueuePeers extends RemoteQueues {
     @Override
     void poll() {
         pollWithin(POLL_INTERVAL);
+        if (engine.problem() == null) {
+            loadedQueues = true;
+        }
         List<Member> peers = haveQueues() || relaysToBridges ? ownership.peers() : List.of();
         if (entrances.keySet().retainAll(peers)) {
             notifyListeners();
@@ -106,6 +112,11 @@ public final class SharedQueuePeers extends RemoteQueues {
         return true;
     }
 
+    @Override
+    public boolean hasLoadedQueues() {
+        return loadedQueues;
+    }
+
     /** Includes a local queue, which may have moved here while dead letters were waiting for it. */
     @Override
     public boolean acceptsTransfers(String queue) {
@@ -142,7 +153,7 @@ public final class SharedQueuePeers extends RemoteQueues {
         return !registry.all().isEmpty();
     }
 
-    /** The queue is in the shared registry already, so this only waits for its owner to subscribe. */
+    /** The queue is in the shared registry already, so this only waits until it misses no message. */
     @Override
     public CompletableFuture<Boolean> make(MessageQueueSettings queue) {
         CompletableFuture<Boolean> subscribed = new CompletableFuture<Boolean>()
@@ -152,13 +163,34 @@ public final class SharedQueuePeers extends RemoteQueues {
     }
 
     private void pollUntilSubscribed(String queue, CompletableFuture<Boolean> subscribed) {
-        describe(queue).whenComplete((answer, failure) -> {
-            if (failure == null && isSubscribed(answer)) {
-                subscribed.complete(true);
-            } else if (!subscribed.isDone()) {
-                loop.schedule(SUBSCRIBE_POLL, () -> pollUntilSubscribed(queue, subscribed));
+        describe(queue)
+                .thenCombine(isRoutedByPeers(queue), (answer, routed) -> routed && isSubscribed(answer))
+                .whenComplete((ready, failure) -> {
+                    if (failure == null && ready) {
+                        subscribed.complete(true);
+                    } else if (!subscribed.isDone()) {
+                        loop.schedule(SUBSCRIBE_POLL, () -> pollUntilSubscribed(queue, subscribed));
+                    }
+                });
+    }
+
+    /** Each listener routes by its own copy of the registry, and acknowledges without a queue that it does not know yet. */
+    private CompletableFuture<Boolean> isRoutedByPeers(String name) {
+        QueueDefinition queue = registry.find(name).orElse(null);
+        CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+        if (queue != null && queue.settings().sourceName().equals(BrokerSettings.LISTENER)) {
+            for (Member peer : ownership.peers()) {
+                all = all.thenCombine(
+                        stateOf(peer.address(), settings.get().timeout()),
+                        (others, node) -> others && routes(node, queue));
             }
-        });
+        }
+        return all;
+    }
+
+    /** An older release cannot tell, and must not keep queues from being created during an upgrade. */
+    private static boolean routes(@Nullable QueueNode peer, QueueDefinition queue) {
+        return peer != null && (peer.routed() == null || peer.routed().contains(QueueNode.routeOf(queue)));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.mqttdq.cluster.view;
 
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
+import dev.mqttdq.queues.registry.QueueDefinition;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,12 +13,14 @@ import org.jspecify.annotations.Nullable;
  * @param queues whether it has any
  * @param leaving the queues that another instance owns, but for which it still has messages
  * @param entrance the endpoint of its listener; null while that accepts no connections
+ * @param routed the {@linkplain #routeOf routes} of the queues that its listener feeds; null from a release before 0.7.0
  */
 public record QueueNode(
         String instance,
         boolean queues,
         List<String> leaving,
-        @Nullable PeerListenerEndpoint entrance) {
+        @Nullable PeerListenerEndpoint entrance,
+        @Nullable List<String> routed) {
 
     /** The path of this endpoint on the REST API port; only for peers. */
     public static final String PATH = "/api/v5/queues/node";
@@ -33,5 +36,10 @@ public record QueueNode(
 
     public QueueNode {
         leaving = List.copyOf(leaving);
+    }
+
+    /** Changes if a queue is renamed, or deleted and created again. */
+    public static String routeOf(QueueDefinition queue) {
+        return queue.name() + "/" + queue.id();
     }
 }

@@ -227,7 +227,8 @@ public final class ConfiguredRouting implements Routing {
         Configuration configuration = current.configuration;
         if (destination.equals(Destination.LOCAL_BROKER)) {
             BrokerSettings local = configuration.local();
-            if (!current.hasLocalBroker || local.address() == null) {
+            // The message may belong to a queue that a starting instance does not know yet.
+            if (!current.hasLocalBroker || !instances.hasLoadedQueues() || local.address() == null) {
                 return null;
             }
             String clientId = local.clientidPrefix() + "queue-listener-" + configuration.nodeName();
