@@ -50,6 +50,11 @@ record ListenerContext(
             long publishBytes) {
         Limits limits = environment.limits();
         ListenerReports reports = new ListenerReports(environment.meters(), environment.nanoTime());
+        PasswordAuthenticator logins = new PasswordAuthenticator(
+                "queue-listener-login",
+                PasswordEncoderFactories.createDelegatingPasswordEncoder(),
+                environment.nanoTime(),
+                limits.refusalDelay());
         Routing routing = environment.routing();
         Sessions sessions = new Sessions(limits.connections(), random);
         PublishBudget budget = new PublishBudget(publishBytes, limits.packetBytes());
@@ -58,12 +63,8 @@ record ListenerContext(
         return new ListenerContext(
                 subscriptions,
                 access,
-                new PasswordAuthenticator(
-                        "queue-listener-login",
-                        PasswordEncoderFactories.createDelegatingPasswordEncoder(),
-                        environment.nanoTime(),
-                        limits.refusalDelay()),
-                new Admission(limits, reports, environment.meters()),
+                logins,
+                new Admission(limits, reports, environment.meters(), logins::backlog),
                 new UnsentBytes(limits.allUnsentBytes()),
                 reports,
                 new ClientReports(routing.sources().problems(), environment.meters(), environment.nanoTime()),

@@ -220,10 +220,6 @@ final class Session implements PublishQueue.Owner {
         publishes.flush();
     }
 
-    void storeWill() {
-        leave(destination -> !destination.equals(Destination.LOCAL_BROKER));
-    }
-
     /** False if a drain or a shutdown has no place for the message. */
     boolean mayPublish(String topic, List<Destination> route) {
         lastRoute = route;
