@@ -134,6 +134,8 @@ queues:
     tls:
       # Secret with tls.crt and tls.key. New connections use a renewed certificate. Empty disables TLS.
       secretName: ""
+      # A separate port for TLS, such as 8884, which leaves the other port plain. With 0, that port uses TLS.
+      port: 0
     service:
       # Type of the queue Service. Use NodePort or LoadBalancer for consumers outside the cluster.
       type: ClusterIP

@@ -46,6 +46,10 @@ spec:
         {{- if .Values.queues.listener.enabled }}
         - name: queues
           containerPort: {{ .Values.queues.listener.port }}
+        {{- with .Values.queues.listener.tls.port }}
+        - name: queues-tls
+          containerPort: {{ . }}
+        {{- end }}
         {{- end }}
       # Recovering a large backlog after a crash can take minutes.
       startupProbe:

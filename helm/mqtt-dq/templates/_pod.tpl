@@ -70,6 +70,10 @@ env:
   - name: MQTT_DQ_QUEUES_LISTENER_PORT
     value: {{ .port | quote }}
   {{- if .tls.secretName }}
+  {{- with .tls.port }}
+  - name: MQTT_DQ_QUEUES_LISTENER_SSL_PORT
+    value: {{ quote . }}
+  {{- end }}
   - name: MQTT_DQ_QUEUES_LISTENER_SSL_BUNDLE
     value: listener
   - name: SPRING_SSL_BUNDLE_PEM_LISTENER_KEYSTORE_CERTIFICATE

@@ -9,6 +9,11 @@
 {{- fail (printf "%s requires shared credentials. Create the Secret %s, name another one in secrets.login, or set secrets.generateLogin." (ternary "More than one replica" "The Kafka engine" (empty $kafka)) $login) }}
 {{- end }}
 {{- end }}
+{{- with .Values.queues.listener }}
+{{- if and .tls.port (or (not .tls.secretName) (eq (int .tls.port) (int .port))) }}
+{{- fail "queues.listener.tls.port requires queues.listener.tls.secretName, and must differ from queues.listener.port." }}
+{{- end }}
+{{- end }}
 {{- if $kafka }}{{ include "mqtt-dq.validateKafka" . }}{{ end }}
 {{- with and $connected (not $kafka) (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "mqtt-dq.fullname" .)) }}
 {{- $claim := first .spec.volumeClaimTemplates }}

@@ -19,6 +19,9 @@ spec:
     {{- $peers := dict "http" .Values.networkPolicy.apiFrom "management" .Values.networkPolicy.managementFrom }}
     {{- if .Values.queues.listener.enabled }}
     {{- $_ := set $peers "queues" .Values.networkPolicy.queuesFrom }}
+    {{- with .Values.queues.listener.tls.port }}
+    {{- $_ := set $peers "queues-tls" $.Values.networkPolicy.queuesFrom }}
+    {{- end }}
     {{- end }}
     {{- /* A rule with an empty peer list would allow all traffic. */}}
     {{- range $port, $from := $peers }}
@@ -34,6 +37,9 @@ spec:
         - port: http
         {{- if .Values.queues.listener.enabled }}
         - port: queues
+        {{- with $.Values.queues.listener.tls.port }}
+        - port: queues-tls
+        {{- end }}
         {{- end }}
       from:
         - podSelector:
@@ -53,6 +59,9 @@ spec:
         - port: http
         {{- if $.Values.queues.listener.enabled }}
         - port: queues
+        {{- with $.Values.queues.listener.tls.port }}
+        - port: queues-tls
+        {{- end }}
         {{- end }}
       to:
         - podSelector:

@@ -23,4 +23,9 @@ spec:
     - name: queues
       port: {{ .Values.queues.listener.port }}
       targetPort: queues
+    {{- with .Values.queues.listener.tls.port }}
+    - name: queues-tls
+      port: {{ . }}
+      targetPort: queues-tls
+    {{- end }}
     {{- end }}

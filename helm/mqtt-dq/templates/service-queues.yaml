@@ -33,5 +33,10 @@ spec:
     - name: queues
       port: {{ $listener.port }}
       targetPort: queues
+    {{- with $listener.tls.port }}
+    - name: queues-tls
+      port: {{ . }}
+      targetPort: queues-tls
+    {{- end }}
 {{- end }}
 {{- end }}

@@ -103,6 +103,17 @@ class ReplicasTest {
     }
 
     @Test
+    void offerTlsBesideThePlainPort() throws IOException {
+        String manifest =
+                chart.withValuesFile(FULL).set("queues.listener.tls.port", 8884).call();
+
+        assertThat(configuration(Manifest.parse(manifest)).queues().listener().endpoints())
+                .extracting(endpoint -> endpoint.port() + " " + endpoint.tls())
+                .containsExactly("8883 false", "8884 true");
+        assertThat(manifest).contains("containerPort: 8884", "targetPort: queues-tls", "- port: queues-tls");
+    }
+
+    @Test
     void acceptNoConsumersByDefault() throws IOException {
         assertThat(configuration(Manifest.parse(chart.call()))
                         .queues()
