@@ -88,6 +88,23 @@ class TutorialsIT {
     }
 
     @Test
+    @Tag("slow")
+    @RequiresPrograms("openssl")
+    void securingDevices() throws Exception {
+        ManualPage page = withFreePorts("docs/bridges/securing-devices.md");
+        assertThat(page.blocks("sh")).hasSize(5);
+        Files.writeString(directory.resolve("site.conf"), page.blocks("hocon").get(0));
+        Path output = directory.resolve("steps.txt");
+        try (UserShell shell = shell()) {
+            // The steps share variables and jobs. As in an interactive shell, a failed command does not end them.
+            shell.startJobs("set +e\n{\n" + String.join("", page.blocks("sh")) + "} > steps.txt 2>&1\n");
+
+            await().atMost(Duration.ofMinutes(5))
+                    .untilAsserted(() -> assertThat(output).hasContent(String.join("", page.blocks("text"))));
+        }
+    }
+
+    @Test
     void queueQuickStart() throws Exception {
         try (Mosquitto broker = Mosquitto.started();
                 UserShell shell = shell()) {
