@@ -26,6 +26,9 @@ final class BatchRelay {
 
     boolean unreliable;
 
+    /** No batch with this message reaches a receiver; null for none. */
+    Message oversized;
+
     /** It refuses larger batches without having announced a limit. */
     int maxBytes = Integer.MAX_VALUE;
 
@@ -58,6 +61,10 @@ final class BatchRelay {
 
     void accept(Message batch) {
         ledger.batchAccepted(batch);
+        if (oversized != null && batch.contents.contains(oversized)) {
+            oversized.hungUp = true;
+            return;
+        }
         switch (unreliable ? random.nextInt(5) : -1) {
             case 0 -> {
                 broker.trace.accept("the broker loses " + batch);

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,7 @@ final class Ledger {
     /** Longer than the keep-alive and the acknowledgement timeout need to notice a dead link. */
     private static final Duration STUCK = Duration.ofSeconds(150);
 
-    /** Longer than the minute for which a bridge pauses after each close. */
+    /** Longer than the minute after a recovery, in which no topic is parked. */
     private static final Duration STARVED = Duration.ofSeconds(75);
 
     /** How long a settlement may take to survive a kill. */
@@ -642,11 +643,15 @@ final class Ledger {
                 || faults.ever(fault -> !fault.affectsOneTopic())) {
             return;
         }
+        Set<String> poisoned = messages.stream()
+                .filter(message -> message.poison)
+                .map(message -> message.topic)
+                .collect(Collectors.toSet());
         for (Message message : pending(messages.size())) {
             require(
                     !message.route.equals(name)
                             || message.publishedAt > since
-                            || message.poison
+                            || poisoned.contains(message.topic)
                             || message.topic.endsWith(Faults.DENIED_SUFFIX),
                     "%s is stalled by another topic",
                     message);

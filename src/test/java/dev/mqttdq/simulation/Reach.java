@@ -25,7 +25,11 @@ final class Reach {
         /** Each message in the period of a replay that reports success. */
         REPLAYED(0.95),
         /** Each retained topic at the end of a run, on a route that keeps order. */
-        LAST_VALUE(0.95);
+        LAST_VALUE(0.95),
+        /** Each message of the liveness phase that its faults do not touch. Replaced values are exempt. */
+        PROGRESS(0.9),
+        /** Each second in which a route has been stuck for a minute. */
+        VISIBLE(0.99);
 
         /** The share that must be checked. It leaves room for one seed in which an exemption covers most messages. */
         final double minimumShare;
@@ -64,7 +68,14 @@ final class Reach {
         ACKNOWLEDGED_TO_DEVICE,
         RESENT_BY_DEVICE,
         LATE_ACKNOWLEDGEMENT,
-        STORED_BY_LISTENER
+        STORED_BY_LISTENER,
+        LASTING_FLAPPING_LINK,
+        LASTING_POISON_TOPIC,
+        LASTING_POISON_ON_EVERY_TOPIC,
+        LASTING_DENIED_TOPIC,
+        LASTING_OVERSIZED_BATCH,
+        LASTING_OUTAGE,
+        LASTING_DIRECTORY_FAILURE
     }
 
     private final Map<Invariant, Long> applied = new EnumMap<>(Invariant.class);

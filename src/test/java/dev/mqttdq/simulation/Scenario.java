@@ -3,6 +3,7 @@ package dev.mqttdq.simulation;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.config.settings.BridgeSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -393,6 +394,10 @@ final class Scenario {
 
     Route route(String name) {
         return routes.get(name);
+    }
+
+    BridgeSettings bridge(String route) {
+        return configuration(hostOf(route)).bridges().get(nameOf(route));
     }
 
     int consumers() {

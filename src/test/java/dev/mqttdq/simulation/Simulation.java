@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
 /**
  * One run, determined by its seed: the settings, the traffic, the faults and the order of tasks. Faults happen for some minutes of
- * virtual time. Then everything heals, and the backlog has to drain.
+ * virtual time. Then everything heals, and the backlog has to drain. The {@link Liveness} phase follows.
  */
 final class Simulation {
 
@@ -30,7 +30,7 @@ final class Simulation {
     private static final Duration PAUSE_COMPLETE = Duration.ofSeconds(100);
 
     /** The QoS follows the topic, because brokers keep order only within one QoS. */
-    private record Topic(String name, int qos) {}
+    record Topic(String name, int qos) {}
 
     private static final List<Topic> TOPICS = List.of(
             new Topic("t0", 0),
@@ -45,6 +45,7 @@ final class Simulation {
     private final Ledger ledger;
     private final Hosts hosts;
     private final Faults faults;
+    private final Liveness liveness;
 
     Simulation(long seed, Path directory, IntegrationFlowContext flows) throws IOException {
         this.seed = seed;
@@ -53,6 +54,7 @@ final class Simulation {
         ledger = world.ledger;
         hosts = new Hosts(world, flows);
         faults = new Faults(world, hosts);
+        liveness = new Liveness(world, hosts);
     }
 
     Reach reach() {
@@ -88,35 +90,62 @@ final class Simulation {
         hosts.runFor(FAULTY_PHASE);
 
         faults.end();
-        int published = ledger.size();
-        Map<String, List<Message>> probes = new TreeMap<>();
-        boolean drained = false;
-        long poisonMessages = ledger.pending(published).stream()
-                .filter(message -> message.poison)
-                .count();
-        Duration limit = RECOVERY_LIMIT.plus(HANG_UP_TIMEOUT.multipliedBy(poisonMessages));
-        for (long end = scheduler.nanoTime() + limit.toNanos(); !drained && scheduler.nanoTime() < end; ) {
-            // New messages show that the subscriptions work, and that the remote accepts other topics.
-            for (String route : world.scenario.routes()) {
-                probes.computeIfAbsent(route, any -> new ArrayList<>()).add(world.publish(route, "probe", 1, 0, false));
-            }
-            hosts.runFor(Duration.ofSeconds(10));
-            drained = ledger.pending(published).isEmpty()
-                    && world.devices.values().stream().allMatch(device -> device.hasFinished(published))
-                    && overwritten().isEmpty()
-                    && probes.values().stream().allMatch(sent -> sent.stream().anyMatch(one -> one.deliveries > 0));
-        }
+        drain();
+        // Back-offs and the minute after a recovery outlast their faults.
+        hosts.runFor(ledger.faults.isEmpty() ? Duration.ZERO : Duration.ofMinutes(1));
+        liveness.run();
+        drain();
         hosts.all().forEach(Host::compareAllCounters);
         ledger.runEnded(retained());
-        if (!overwritten().isEmpty()) {
-            throw new AssertionError("an older value has replaced " + overwritten() + " at the destination");
-        }
-        if (!drained) {
-            throw new AssertionError("the backlog does not drain after the faults have ended; pending: "
-                    + ledger.pending(ledger.size()).stream().limit(5).toList() + "; status: "
-                    + hosts.statuses().values().stream()
-                            .map(SimulatedService.Status::text)
-                            .toList());
+    }
+
+    private void drain() {
+        int published = ledger.size();
+        // A probe could free a stuck bridge, so none is published yet. Only poison messages may remain: without an
+        // acknowledgement, the wait doubles for each of them.
+        runUntil(
+                "the backlog does not drain after the faults have ended",
+                () -> {},
+                () -> !ledger.faults.within(Duration.ZERO, fault -> true)
+                        && ledger.pending(published).stream().allMatch(message -> message.poison)
+                        && world.devices.values().stream().allMatch(device -> device.hasFinished(published)));
+        // New messages show that the subscriptions work, and that the remote accepts other topics.
+        List<Message> probes = new ArrayList<>();
+        List<String> routes = world.scenario.routes();
+        runUntil(
+                "a new message does not pass, or a retained value is outdated",
+                () -> routes.forEach(route -> probes.add(world.publish(route, "probe", 1, 0, false))),
+                () -> ledger.pending(published).isEmpty()
+                        && overwritten().isEmpty()
+                        && probes.stream()
+                                        .filter(probe -> probe.deliveries > 0)
+                                        .map(probe -> probe.route)
+                                        .distinct()
+                                        .count()
+                                == routes.size());
+    }
+
+    private void runUntil(String violation, Runnable eachRound, BooleanSupplier condition) {
+        long poisonMessages = ledger.pending(ledger.size()).stream()
+                .filter(message -> message.poison)
+                .count();
+        long end = scheduler.nanoTime()
+                + RECOVERY_LIMIT
+                        .plus(HANG_UP_TIMEOUT.multipliedBy(poisonMessages))
+                        .toNanos();
+        while (!condition.getAsBoolean()) {
+            if (scheduler.nanoTime() >= end) {
+                throw new AssertionError("%s; pending: %s; overwritten: %s; status: %s"
+                        .formatted(
+                                violation,
+                                ledger.pending(ledger.size()).stream().limit(5).toList(),
+                                overwritten(),
+                                hosts.statuses().values().stream()
+                                        .map(SimulatedService.Status::text)
+                                        .toList()));
+            }
+            eachRound.run();
+            hosts.runFor(Duration.ofSeconds(10));
         }
     }
 
@@ -173,6 +202,7 @@ final class Simulation {
             ledger.explained(route);
         }
         ledger.requireHealthyTopicsToFlow(route);
+        liveness.check(route, status);
         ledger.require(status.backlog() >= 0, "%s counts a backlog of %d", route, status.backlog());
         StatusCauses.unexplained(status.text(), ledger.faults)
                 .ifPresent(cause -> ledger.require(false, "no fault explains the status %s", status.text()));

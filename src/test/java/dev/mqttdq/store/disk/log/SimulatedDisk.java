@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
@@ -101,7 +102,7 @@ public final class SimulatedDisk {
 
     private Overwrite overwrite = Overwrite.SAFE;
     private boolean exhausted;
-    private @Nullable Path failingDirectory;
+    private Predicate<Path> failingFiles = file -> false;
     private boolean anyUnreadable;
     private long writtenBytes;
     private boolean powerFailed;
@@ -316,11 +317,17 @@ public final class SimulatedDisk {
                 .map(Map.Entry::getKey)
                 .sorted()
                 .toList();
-        failingDirectory = failing && !candidates.isEmpty() ? candidates.get(random.nextInt(candidates.size())) : null;
+        Path directory = failing && !candidates.isEmpty() ? candidates.get(random.nextInt(candidates.size())) : null;
+        failWrites(file -> file.getParent().equals(directory));
+    }
+
+    /** Writes and fsyncs of these files report an I/O error. */
+    public void failWrites(Predicate<Path> files) {
+        failingFiles = files;
     }
 
     private void requireWorking(Path file) throws IOException {
-        if (failingDirectory != null && failingDirectory.equals(file.getParent())) {
+        if (failingFiles.test(file)) {
             observer.accept(Event.DIRECTORY_ERROR);
             throw new IOException("Input/output error");
         }

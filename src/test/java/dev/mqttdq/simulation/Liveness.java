@@ -1,0 +1,149 @@
+package dev.mqttdq.simulation;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The phase in which one or two faults stay, beside steady traffic well below the link's capacity. What they do not
+ * touch has to keep moving, and what is stuck has to appear in the status.
+ */
+final class Liveness {
+
+    static final List<Simulation.Topic> TOPICS = List.of(
+            new Simulation.Topic("t1", 1),
+            new Simulation.Topic("t2", 2),
+            new Simulation.Topic(Message.RETAINED_TOPIC, 1));
+
+    private static final Duration LENGTH = Duration.ofSeconds(110);
+    private static final Duration MAX_DELAY = Duration.ofMinutes(1);
+
+    /** A status may be ok for a moment, for example between a connect and the next close. */
+    private static final Duration MAX_OK_WHILE_STUCK = Duration.ofSeconds(10);
+
+    private final World world;
+    private final Hosts hosts;
+    private final Ledger ledger;
+    private final List<LastingFault> faults = new ArrayList<>();
+
+    /** The traffic of this phase that has not arrived yet. */
+    private final List<Message> waiting = new ArrayList<>();
+
+    private final Map<String, Long> problemShownAtNanos = new HashMap<>();
+    private long startNanos;
+    private boolean running;
+
+    Liveness(World world, Hosts hosts) {
+        this.world = world;
+        this.hosts = hosts;
+        ledger = world.ledger;
+    }
+
+    void run() {
+        chooseFaults();
+        Duration length = faults.stream().map(LastingFault::extraTime).reduce(LENGTH, Duration::plus);
+        startNanos = world.scheduler.nanoTime();
+        running = true;
+        for (LastingFault fault : faults) {
+            world.trace.fault(fault.event() + " for " + length.toSeconds() + " s");
+            ledger.reach.occurred(fault.event());
+            fault.begin(length);
+        }
+        for (String route : world.scenario.routes()) {
+            // A longer phase gets no more messages.
+            publishSteadily(route, 0, interval(route).multipliedBy(length.dividedBy(LENGTH)));
+        }
+        hosts.runFor(length);
+        running = false;
+        world.trace.fault("the lasting faults end");
+        faults.forEach(LastingFault::end);
+    }
+
+    private void chooseFaults() {
+        List<LastingFault> candidates = new ArrayList<>(new LastingBridgeFaults(world, hosts).all());
+        String only = System.getProperty("simulation.lasting", "");
+        candidates.removeIf(fault -> !fault.applies() || !fault.event().name().contains(only));
+        Collections.shuffle(candidates, world.random);
+        for (LastingFault next : candidates.subList(0, Math.min(candidates.size(), 1 + world.random.nextInt(2)))) {
+            if (faults.stream().allMatch(chosen -> chosen.combinesWith(next) && next.combinesWith(chosen))) {
+                faults.add(next);
+            }
+        }
+    }
+
+    /** With a window of one, a link that is cut often carries a message only every few round trips. */
+    private Duration interval(String route) {
+        Scenario scenario = world.scenario;
+        boolean narrow =
+                scenario.configuration(Scenario.MAIN_HOST).remotes().get("r").receiveMaximum() == 1
+                        || (!scenario.route(route).queue()
+                                && scenario.bridge(route).maxInflight() == 1);
+        return Duration.ofSeconds(1).plus(narrow ? world.latency.multipliedBy(30) : Duration.ZERO);
+    }
+
+    private void publishSteadily(String route, int number, Duration interval) {
+        if (running) {
+            Simulation.Topic topic = TOPICS.get(number % TOPICS.size());
+            waiting.add(world.publish(route, topic.name(), topic.qos(), 10, false));
+            world.scheduler.after(interval, () -> publishSteadily(route, number + 1, interval));
+        }
+    }
+
+    /** Call it once a second for each route. */
+    void check(String route, SimulatedService.Status status) {
+        if (!running) {
+            return;
+        }
+        long now = world.scheduler.nanoTime();
+        if (!status.ok()) {
+            problemShownAtNanos.put(route, now);
+        }
+        waiting.removeIf(this::hasEnded);
+        long limit = MAX_DELAY
+                .plus(
+                        world.scenario.route(route).batched()
+                                ? world.scenario.bridge(route).batch().maxDelay()
+                                : Duration.ZERO)
+                .toNanos();
+        boolean stuck = false;
+        for (Message message : waiting) {
+            if (message.route.equals(route) && now - message.publishedAt > limit) {
+                stuck = true;
+                ledger.require(
+                        now - startNanos <= held(message).toNanos() + limit,
+                        "no progress during %s: %s still waits; status: %s",
+                        this,
+                        message,
+                        status.text());
+            }
+        }
+        if (stuck) {
+            ledger.reach.checked(Reach.Invariant.VISIBLE);
+            ledger.require(
+                    now - problemShownAtNanos.getOrDefault(route, 0L) <= MAX_OK_WHILE_STUCK.toNanos(),
+                    "%s is stuck during %s, but reports ok",
+                    route,
+                    this);
+        }
+    }
+
+    private Duration held(Message message) {
+        return faults.stream().map(fault -> fault.holds(message)).reduce(Duration.ZERO, Duration::plus);
+    }
+
+    private boolean hasEnded(Message message) {
+        boolean ended = message.deliveries > 0 || message.excuse != null;
+        if (ended && held(message).isZero()) {
+            ledger.reach.count(Reach.Invariant.PROGRESS, message.deliveries > 0 ? null : message.excuse);
+        }
+        return ended;
+    }
+
+    @Override
+    public String toString() {
+        return faults.stream().map(LastingFault::event).toList().toString();
+    }
+}
