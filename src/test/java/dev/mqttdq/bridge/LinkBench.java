@@ -22,7 +22,8 @@ import org.springframework.util.FileSystemUtils;
  * Measures link utilization, alarm latency and bytes per message while a backlog drains over an emulated link, for this service and
  * for mosquitto's bridge, the latter with default and tuned settings. Arguments are links as {@code KBIT:RTT_MS},
  * {@code metered} for only the {@link MeteredLinkBench}, {@code readings [MILLIS...]} or {@code retained [LINES...]} for the
- * {@link MeteredTrafficBench}, or {@code batches CAPTURE [KBIT...]} for the {@link BatchedLinkBench}.
+ * {@link MeteredTrafficBench}, {@code flapping [SECONDS]} for the {@link FlappingLinkBench}, or
+ * {@code batches CAPTURE [KBIT...]} for the {@link BatchedLinkBench}.
  */
 final class LinkBench {
 
@@ -50,6 +51,10 @@ final class LinkBench {
             return;
         }
         List<String> rest = Stream.of(args).skip(1).toList();
+        if (args.length > 0 && args[0].equals("flapping")) {
+            FlappingLinkBench.print(rest.isEmpty() ? 120 : Integer.parseInt(rest.get(0)));
+            return;
+        }
         if (args.length > 0 && args[0].equals("readings")) {
             List<Integer> intervals = rest.stream().map(Integer::valueOf).toList();
             MeteredTrafficBench.printReadings(intervals.isEmpty() ? List.of(200, 1_000, 5_000, 20_000) : intervals);

@@ -19,6 +19,7 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.ObjIntConsumer;
 
@@ -49,6 +50,7 @@ final class LoadClient implements AutoCloseable {
     private long halfArrived;
     private long lastArrival;
     private long longestGap;
+    private IntConsumer counter = this::count;
 
     LoadClient(int port, String clientId) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
@@ -106,6 +108,12 @@ final class LoadClient implements AutoCloseable {
         out.write(bytes);
     }
 
+    /** Passes the number of each message to this consumer, instead of counting it. */
+    synchronized LoadClient onArrival(IntConsumer numbers) {
+        counter = numbers;
+        return this;
+    }
+
     /** Subscribes; messages count from now on. */
     LoadClient subscribe(String filter, int qos) throws IOException {
         ByteArrayOutputStream subscribe = new ByteArrayOutputStream();
@@ -123,13 +131,18 @@ final class LoadClient implements AutoCloseable {
 
     /** The same for any topics and payloads, with QoS 1. */
     void publish(int messages, IntFunction<Map.Entry<String, byte[]>> source) throws IOException, InterruptedException {
+        publish(messages, 1, source);
+    }
+
+    void publish(int messages, int qos, IntFunction<Map.Entry<String, byte[]>> source)
+            throws IOException, InterruptedException {
         publish(messages, (packets, number) -> {
             Map.Entry<String, byte[]> message = source.apply(number);
             byte[] topic = text(message.getKey());
             ByteBuffer body = ByteBuffer.allocate(topic.length + 2 + message.getValue().length);
             put(
                     packets,
-                    0x32,
+                    0x30 | qos << 1,
                     body.put(topic)
                             .putShort((short) (number % 65_535 + 1))
                             .put(message.getValue())
@@ -254,7 +267,7 @@ final class LoadClient implements AutoCloseable {
                 if (qos > 0) {
                     answer(answers, qos == 1 ? PUBACK << 4 : PUBREC << 4, buffer, id);
                 }
-                count(ByteBuffer.wrap(buffer).getInt(body + length - Integer.BYTES));
+                counter.accept(ByteBuffer.wrap(buffer).getInt(body + length - Integer.BYTES));
             }
             case PUBREC -> answer(answers, PUBREL << 4 | 2, buffer, body);
             case PUBREL -> answer(answers, PUBCOMP << 4, buffer, body);

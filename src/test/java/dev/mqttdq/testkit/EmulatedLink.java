@@ -28,6 +28,7 @@ public final class EmulatedLink implements AutoCloseable {
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Wire uplink = new Wire();
     private final Wire downlink = new Wire();
+    private final AtomicLong connections = new AtomicLong();
     private final long bytesPerSecond;
     private final long delayNanos;
     private final long bufferNanos;
@@ -39,6 +40,10 @@ public final class EmulatedLink implements AutoCloseable {
     private final class Wire {
         private final AtomicLong delivered = new AtomicLong();
         private long freeAt = System.nanoTime();
+
+        synchronized void clear() {
+            freeAt = System.nanoTime();
+        }
 
         synchronized long transmit(int bytes) {
             freeAt = Math.max(freeAt, System.nanoTime()) + bytes * 1_000_000_000L / bytesPerSecond;
@@ -57,14 +62,26 @@ public final class EmulatedLink implements AutoCloseable {
             while (true) {
                 Socket client = server.accept();
                 Socket broker = new Socket(InetAddress.getLoopbackAddress(), targetPort);
-                forward(client, broker, uplink);
-                forward(broker, client, downlink);
+                connect(client, broker);
             }
         });
     }
 
     public int port() {
         return server.getLocalPort();
+    }
+
+    /** Synchronized with {@link #cut}, which would otherwise close a socket that is being set up. */
+    private synchronized void connect(Socket client, Socket broker) throws IOException {
+        connections.incrementAndGet();
+        client.setTcpNoDelay(true);
+        broker.setTcpNoDelay(true);
+        forward(client, broker, uplink);
+        forward(broker, client, downlink);
+    }
+
+    public long connections() {
+        return connections.get();
     }
 
     /** Bytes that have reached the broker. */
@@ -77,9 +94,8 @@ public final class EmulatedLink implements AutoCloseable {
         return downlink.delivered.get();
     }
 
-    private void forward(Socket from, Socket to, Wire wire) throws IOException {
+    private void forward(Socket from, Socket to, Wire wire) {
         sockets.add(from);
-        to.setTcpNoDelay(true);
         BlockingQueue<Chunk> chunks = new LinkedBlockingQueue<>();
         run(() -> chunks.add(new Chunk(new byte[0], 0)), () -> {
             byte[] buffer = new byte[(int) Math.max(256, bytesPerSecond / 500)];
@@ -113,7 +129,9 @@ public final class EmulatedLink implements AutoCloseable {
     }
 
     /** Closes all connections and discards the data in transit. */
-    public void cut() throws IOException {
+    public synchronized void cut() throws IOException {
+        uplink.clear();
+        downlink.clear();
         for (Socket socket : List.copyOf(sockets)) {
             sockets.remove(socket);
             socket.close();
