@@ -6,7 +6,8 @@ import java.util.List;
  * Decides when a bridge restores retained messages. Belongs to the bridge's ingress loop, which calls {@link #observe} once a second.
  *
  * <p>A restore is due after each connect to the remote, because a clean session cannot tell whether the remote restarted. It is also
- * due after each gap in the subscription, which may have missed a QoS 0 update.
+ * due after each gap in the subscription, which may have missed a QoS 0 update. While reconnects continue, the pause
+ * between restores grows, so that they do not crowd out new messages.
  *
  * <p>A two-way bridge waits until the opposite bridges have forwarded what the remote has, so that its copies are up to date. A bridge
  * with a gap goes before one without. If both have one, the bridge with precedence goes first.
@@ -18,6 +19,17 @@ final class RestoreSchedule {
 
     /** Steady traffic never falls silent. */
     private static final int MAX_RECEIVING_CHECKS = 30;
+
+    /** A poison message ends each connection sooner than this, until its topic is parked. */
+    private static final int SETTLED_CHECKS = 3;
+
+    /** After this long without a reconnect, the link counts as stable. */
+    private static final int STABLE_CHECKS = 60;
+
+    private static final int MAX_PAUSE_CHECKS = 600;
+
+    /** Leaves new messages four fifths of the time. */
+    private static final int PAUSE_PER_DELIVERY_CHECK = 4;
 
     /**
      * The totals of a bridge.
@@ -55,6 +67,15 @@ final class RestoreSchedule {
     private long backlogEnd;
     private long restoreEnd;
     private boolean justRequested;
+    private long checksSinceReconnect;
+
+    /** For how long a restore has been due. */
+    private long dueChecks;
+
+    /** The pause that follows the delivery of the last restore, and how much of it has passed. */
+    private int pauseChecks;
+
+    private long pausedChecks;
 
     RestoreSchedule(String precedence) {
         this.precedence = precedence;
@@ -75,7 +96,20 @@ final class RestoreSchedule {
             justRequested = false;
             restoreEnd = totals.enqueued();
         }
+        pace(totals);
         now = totals;
+    }
+
+    private void pace(Totals totals) {
+        boolean reconnected = totals.reconnects() != now.reconnects() || totals.epoch() != now.epoch();
+        checksSinceReconnect = reconnected ? 0 : checksSinceReconnect + 1;
+        if (checksSinceReconnect >= STABLE_CHECKS) {
+            pauseChecks = 0;
+        } else if (totals.dequeued() < restoreEnd) {
+            pauseChecks = Math.min(MAX_PAUSE_CHECKS, pauseChecks + PAUSE_PER_DELIVERY_CHECK);
+        } else {
+            pausedChecks++;
+        }
     }
 
     private void expectBacklog() {
@@ -107,6 +141,12 @@ final class RestoreSchedule {
      */
     boolean takeTurn(boolean afterReconnects, List<Progress> opposite) {
         boolean due = hasGap() || (afterReconnects && now.reconnects() != restored.reconnects());
+        dueChecks = due ? dueChecks + 1 : 0;
+        boolean mayBePoison =
+                !hasGap() && !hadOutage() && checksSinceReconnect < SETTLED_CHECKS && dueChecks < STABLE_CHECKS;
+        if (mayBePoison || pausedChecks < pauseChecks) {
+            return false;
+        }
         // On a flapping link, restores must not pile up in the queue.
         if (!due || !now.subscribed() || !now.connected() || now.dequeued() < restoreEnd) {
             return false;
@@ -120,7 +160,10 @@ final class RestoreSchedule {
                 || now.poisonMessages() == restored.poisonMessages()
                 || hadOutage();
         restored = now;
+        dueChecks = 0;
         if (justRequested) {
+            pauseChecks = Math.min(MAX_PAUSE_CHECKS, 2 * pauseChecks + 1);
+            pausedChecks = 0;
             expectBacklog();
         }
         return justRequested;

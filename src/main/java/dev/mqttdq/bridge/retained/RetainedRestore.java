@@ -150,7 +150,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
                 epoch == 0 ? 0 : epoch + suspected,
                 connectors.stream().mapToLong(ConnectorSnapshot::reconnects).sum(),
                 failedConnects.getAsLong(),
-                queue.drop(DropReason.HUNG_UP),
+                queue.drop(DropReason.HUNG_UP) + queue.drop(DropReason.RETRIES_EXHAUSTED),
                 ingress.arrivals(),
                 queue.enqueue(),
                 queue.dequeue());

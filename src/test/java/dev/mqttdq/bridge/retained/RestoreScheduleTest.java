@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.bridge.retained.RestoreSchedule.Progress;
 import dev.mqttdq.bridge.retained.RestoreSchedule.Totals;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RestoreScheduleTest {
@@ -21,7 +22,7 @@ class RestoreScheduleTest {
     void restoresOnceAfterTheStartAReconnectOrAGap() {
         assertThat(List.of(check(), check())).containsExactly(true, false);
         reconnects++;
-        assertThat(List.of(check(), check())).containsExactly(true, false);
+        assertThat(restoresWithin(10)).isOne();
         epoch++;
         assertThat(List.of(check(), check())).containsExactly(true, false);
     }
@@ -31,7 +32,7 @@ class RestoreScheduleTest {
         check();
         arrivals = 20;
         reconnects++;
-        assertThat(check()).isFalse();
+        assertThat(restoresWithin(100)).isZero();
 
         dequeued = 20;
         assertThat(check()).isTrue();
@@ -42,7 +43,7 @@ class RestoreScheduleTest {
         check();
         reconnects++;
         poisonMessages++;
-        assertThat(check()).isFalse();
+        assertThat(restoresWithin(100)).isZero();
 
         reconnects++;
         poisonMessages++;
@@ -57,7 +58,7 @@ class RestoreScheduleTest {
         assertThat(check(new Progress(true, true, "3"))).isTrue();
 
         reconnects++;
-        assertThat(check(new Progress(true, true, "3"))).isFalse();
+        assertThat(restoresWithin(10, new Progress(true, true, "3"))).isZero();
         assertThat(check(new Progress(true, false, "3"))).isTrue();
     }
 
@@ -73,6 +74,23 @@ class RestoreScheduleTest {
         dequeued = arrivals - 10;
         check();
         assertThat(schedule.progress().caughtUp()).isTrue();
+    }
+
+    @Test
+    void restoresBecomeRareWhileReconnectsContinueAndFollowTheLastOne() {
+        long restores = 0;
+        for (int i = 0; i < 360; i++) {
+            reconnects++;
+            failedConnects++;
+            restores += restoresWithin(10);
+        }
+
+        assertThat(restores).as("in an hour").isBetween(6L, 15L);
+        assertThat(restoresWithin(60)).isOne();
+    }
+
+    private long restoresWithin(int seconds, Progress... opposite) {
+        return IntStream.range(0, seconds).filter(second -> check(opposite)).count();
     }
 
     private boolean check(Progress... opposite) {
