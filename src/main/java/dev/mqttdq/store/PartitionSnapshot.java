@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param gaps runs of unsettled messages between settled ones; each takes memory, and space in every checkpoint
  * @param bytesOnDisk bytes of all files of the partition
  * @param liveBytes bytes of the unsettled records
+ * @param firstOffset all messages before it are settled
  * @param oldestArrivalMillis arrival of the oldest unsettled message, in milliseconds since the epoch; 0 for none
  * @param problem why the partition cannot store now, or what it lost when it was opened; null if there is no problem
  * @param broken whether it cannot store now
@@ -27,6 +28,7 @@ public record PartitionSnapshot(
         int gaps,
         long bytesOnDisk,
         long liveBytes,
+        long firstOffset,
         long oldestArrivalMillis,
         @Nullable String problem,
         boolean broken) {
@@ -41,12 +43,13 @@ public record PartitionSnapshot(
                 gaps,
                 bytesOnDisk,
                 liveBytes,
+                firstOffset,
                 oldestArrivalMillis,
                 cause,
                 true);
     }
 
     public static PartitionSnapshot empty(@Nullable String problem, boolean broken) {
-        return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, 0, 0, problem, broken);
+        return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, problem, broken);
     }
 }

@@ -46,6 +46,7 @@ public final class MemoryQueue implements PartitionQueue {
     private final TreeSet<Long> deferred = new TreeSet<>();
     private final TreeSet<Long> dispatched = new TreeSet<>();
     private final Map<Long, Settlement> settled = new TreeMap<>();
+    private long firstOffset;
     private final List<Integer> asked = new ArrayList<>();
     private final List<Runnable> notStored = new ArrayList<>();
     private final List<Runnable> heldAnswers = new ArrayList<>();
@@ -379,8 +380,22 @@ public final class MemoryQueue implements PartitionQueue {
     public synchronized PartitionSnapshot snapshot() {
         long buffered = (long) due().size() + deferred.size();
         long inflight = dispatched.size();
+        while (settled.containsKey(firstOffset)) {
+            firstOffset++;
+        }
         return new PartitionSnapshot(
-                buffered, inflight, buffered + inflight, inflight, deferred.size(), 0, 0, 0, 0, null, false);
+                buffered,
+                inflight,
+                buffered + inflight,
+                inflight,
+                deferred.size(),
+                0,
+                0,
+                0,
+                firstOffset,
+                0,
+                null,
+                false);
     }
 
     @Override

@@ -139,6 +139,7 @@ final class LogWriter {
                 log.settled().gaps(),
                 log.storedBytes(),
                 left.bytes(),
+                log.settled().low(),
                 content.oldestArrivalMillis(),
                 problem == null ? content.problem() : problem,
                 failure != null);
