@@ -222,7 +222,6 @@ final class Bridge implements Running {
 
     /** Switches to the next generation of partitions when the earlier one is empty. */
     private void watchSurplus() {
-        connectors.setDrainsFormerPartitions(partitions.hasSurplus());
         if (!partitions.hasSurplus()) {
             return;
         }

@@ -63,6 +63,10 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     private BridgeSettings settings;
     private ConnectorState state = ConnectorState.STOPPED;
     private boolean paused;
+
+    /** Whether the last connection had nothing to send. */
+    private boolean closedWhileIdle;
+
     private @Nullable PublishingConnection connection;
     private @Nullable Runnable afterRotation;
     private volatile ConnectorSnapshot snapshot;
@@ -157,6 +161,8 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     void pause(boolean paused) {
         this.paused = paused;
         context.hangUps().outage(now());
+        // An operator may have deleted a poison message meanwhile.
+        context.hangUps().turns().release(now());
         whenIdle(() -> {
             if (this.paused) {
                 abandonSession("the bridge is paused");
@@ -254,22 +260,21 @@ final class Connector implements ConnectionListener<PublishingConnection> {
 
     private void remoteResponded() {
         resumption.acknowledged();
-        if (state == ConnectorState.UNPROVEN) {
-            enter(ConnectorState.PROVEN);
-        }
+        closedWhileIdle = false;
         session.proved();
     }
 
     @Override
     public void disconnected(RemoteException reason) {
-        boolean proven = state == ConnectorState.PROVEN;
         health.disconnected(reason);
         if (connection == null) {
             connectFailed(reason);
         } else {
             rejoinWithOthers(connection, reason.disconnect());
             connection = null;
-            interruptInflight(reason, proven);
+            endIdleBackOff();
+            closedWhileIdle = !sender.hasMessages() && !reason.isBrokerFault();
+            interruptInflight(reason);
             sender.sampleHangUps();
             logDiagnosis();
         }
@@ -289,6 +294,15 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         }
     }
 
+    /** Idle connections could not get an acknowledgement, so their back-off must not delay the next message. */
+    private void endIdleBackOff() {
+        if (closedWhileIdle && sender.hasMessages()) {
+            closedWhileIdle = false;
+            session.proved();
+            session.reconnectAfter(BackOff.RECONNECT);
+        }
+    }
+
     private void connectFailed(RemoteException reason) {
         sender.outcomes().countRetries(Reason.CONNECT_FAILED, 1);
         demand.connectFailed();
@@ -305,12 +319,12 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     }
 
     /** Keeps the deliveries for a resumed session, or requeues their messages. */
-    private void interruptInflight(RemoteException reason, boolean proven) {
+    private void interruptInflight(RemoteException reason) {
         sender.disconnected(reason);
         boolean resumable = !paused && !sender.isRestricted() && sender.hasQos2Inflight();
-        if ((!resumable || !resumption.suspend()) && sender.interrupt(reason, proven)) {
+        if ((!resumable || !resumption.suspend()) && sender.interrupt(reason)) {
             session.proved();
-            session.reconnectAfter(context.hangUps().reconnectDelay());
+            session.reconnectAfter(context.hangUps().turns().reconnectDelay());
         }
     }
 
@@ -346,7 +360,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         }
         if (state == ConnectorState.GATED) {
             if (context.sending().gate().isOpen() || sender.nanosSinceConnected() > MAX_GATED.toNanos()) {
-                enter(ConnectorState.UNPROVEN);
+                enter(ConnectorState.PUBLISHING);
             } else {
                 pumpTask.runWithin(IDLE_CHECK);
             }
@@ -363,6 +377,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         if (connection == null && feeds.any(PartitionFeed::blocksOthers)) {
             abandonSession("other messages need the memory");
         }
+        endIdleBackOff();
         sender.sampleHangUps();
         RemoteException timeout = sender.checkAckTimeout(connection);
         if (timeout != null) {

@@ -121,11 +121,6 @@ public final class ConnectorPool {
         }
     }
 
-    /** Whether newer partitions wait until the current ones are empty. */
-    public void setDrainsFormerPartitions(boolean drains) {
-        hangUps.setDrainsFormerPartitions(drains);
-    }
-
     /** Pauses or resumes sending. Connections stay open. */
     public void pause(boolean paused) {
         onEach(connector -> connector.pause(paused));

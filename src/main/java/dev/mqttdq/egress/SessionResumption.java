@@ -7,6 +7,7 @@ import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.SessionMarker;
 import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +19,6 @@ import org.jspecify.annotations.Nullable;
  * discard them. Belongs to the connector's loop.
  */
 final class SessionResumption {
-
-    /** A poison message would end every connection, whether the remote keeps the session or not, and never be isolated. */
-    private static final int MAX_FRUITLESS_RESUMES = 3;
 
     /** What to do with a new connection. */
     enum Action {
@@ -52,7 +50,13 @@ final class SessionResumption {
     private @Nullable SessionMarker requestedMarker;
     /** Null if the current session has none, and so cannot be resumed. */
     private @Nullable String markerTopic;
-    /** Set for one session after the broker closed the connection on a marker, so that the bridge still publishes. */
+    /** The checks of that session so far. */
+    private int checks;
+
+    /** The connections in a row that have ended while they were setting a marker. */
+    private int closesOnMarker;
+
+    /** Set for one session after repeated such closes, so that the bridge still publishes. */
     private boolean skipMarker;
 
     private @Nullable ServerAddress sessionServer;
@@ -74,7 +78,7 @@ final class SessionResumption {
             return clean;
         }
         if (!skipMarker) {
-            requestedMarker = SessionMarker.expecting(next == Step.RESUME ? markerTopic : null, random);
+            requestedMarker = SessionMarker.expecting(next == Step.RESUME ? markerTopic : null, checks, random);
         }
         return clean.withSessionExpiry(clean.broker().sessionExpiry())
                 .with(clean.options()
@@ -95,21 +99,32 @@ final class SessionResumption {
         // A clean start creates a persistent session only if it was both requested for MQTT 5 and sent with it.
         next = enabled && !(expectedV5 && v5) && requested == Step.CLEAN_START ? Step.CREATE : Step.CLEAN_START;
         if (requested == Step.RESUME && connack.sessionPresent()) {
+            checks++;
             return resumable ? Action.RESUME : Action.RECONNECT;
         }
         if (next == Step.CREATE) {
             return Action.RECONNECT;
         }
-        markerTopic = requestedMarker == null ? null : requestedMarker.fresh();
+        markerTopic = null;
+        if (requestedMarker != null) {
+            markerTopic = requestedMarker.fresh();
+            checks = 0;
+            closesOnMarker = 0;
+        }
         skipMarker = false;
         return Action.PUBLISH;
     }
 
     /** Returns whether the interrupted exchanges can still be resumed. */
     boolean connectFailed(RemoteException reason) {
-        skipMarker |= reason.isFailedSessionCheck() && requested != Step.RESUME;
+        boolean unverifiable = false;
+        if (reason.isFailedSessionCheck() && requested == Step.RESUME) {
+            unverifiable = !reason.isInterruptedSessionCheck() || ++checks >= SessionMarker.MAX_CHECKS;
+        } else if (reason.isFailedSessionCheck()) {
+            skipMarker = ++closesOnMarker >= Disconnect.CLOSES_FOR_SUSPICION;
+        }
         // After CREATE, the next attempt may reach a different server, whose session has not been discarded.
-        if (reason.isFailedSessionCheck() || next == Step.CREATE) {
+        if (unverifiable || next == Step.CREATE) {
             next = Step.CLEAN_START;
         }
         return next == Step.RESUME;
@@ -117,7 +132,10 @@ final class SessionResumption {
 
     /** The connection closed with QoS 2 messages in flight. Returns whether to keep them for a resumed session. */
     boolean suspend() {
-        boolean worthTrying = markerTopic != null && fruitlessResumes < MAX_FRUITLESS_RESUMES;
+        // A poison message would end every resumed connection, and never be isolated.
+        boolean worthTrying = markerTopic != null
+                && checks < SessionMarker.MAX_CHECKS
+                && fruitlessResumes < Disconnect.CLOSES_FOR_SUSPICION;
         next = worthTrying ? Step.RESUME : Step.CLEAN_START;
         fruitlessResumes += worthTrying ? 1 : 0;
         return next == Step.RESUME;

@@ -11,14 +11,23 @@ import org.jspecify.annotations.Nullable;
  *
  * @param expected the topic of the session that is to be resumed; null if a new session is wanted
  * @param fresh the topic to subscribe to if the broker starts a new session
+ * @param checks how often the expected session has been checked before
  */
-public record SessionMarker(@Nullable String expected, String fresh) {
+public record SessionMarker(@Nullable String expected, String fresh, int checks) {
+
+    /** A check with MQTT 5 removes a subscription, and its response may be lost. So each check has one of its own. */
+    public static final int MAX_CHECKS = 10;
 
     /** Wildcard subscribers do not receive topics that start with $. */
     private static final String PREFIX = "$mqtt-dq/session/";
 
     private static final String UNRESERVED_PREFIX = unreserved(PREFIX);
     private static final Pattern ID = Pattern.compile("[0-9a-f]{16}");
+
+    /** The subscription that this check of a session removes. */
+    public static String ofCheck(String topic, int check) {
+        return topic + check;
+    }
 
     /** The same topic without the $, for brokers that reserve such topics. */
     public static String unreserved(String topic) {
@@ -33,7 +42,7 @@ public record SessionMarker(@Nullable String expected, String fresh) {
     }
 
     /** With a new random topic. */
-    public static SessionMarker expecting(@Nullable String topic, RandomGenerator random) {
-        return new SessionMarker(topic, PREFIX + HexFormat.of().toHexDigits(random.nextLong()));
+    public static SessionMarker expecting(@Nullable String topic, int checks, RandomGenerator random) {
+        return new SessionMarker(topic, PREFIX + HexFormat.of().toHexDigits(random.nextLong()), checks);
     }
 }

@@ -97,18 +97,30 @@ class ConnectorTest {
 
     @ParameterizedTest
     @CsvSource({"0, 1", "0, 8", "200, 1", "200, 8", "300, 3", "100, 40"})
-    void aRemoteThatClosesAboveARateGetsEveryMessageOnFewConnections(int intervalMillis, int topics) {
-        remote.setQuota(30);
-        connect(bridge(), queue);
+    void aRemoteThatClosesAboveARateGetsEveryMessageWithLessThanOneConnectionEach(int intervalMillis, int topics) {
+        deliver300UnderAQuota(intervalMillis, topics);
 
+        assertThat(remote.connectionAttempts()).isLessThan(300);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "0, 8", "200, 1", "200, 8", "300, 3", "100, 40"})
+    void aRemoteThatNamesItsQuotaGetsEveryMessageOnFewConnections(int intervalMillis, int topics) {
+        remote.giveReasons();
+        deliver300UnderAQuota(intervalMillis, topics);
+
+        assertThat(remote.connectionAttempts()).isLessThan(50 + topics / 4);
+    }
+
+    private void deliver300UnderAQuota(int intervalMillis, int topics) {
+        remote.setQuota(30);
+        connect(bridge().version(ProtocolVersion.V5), queue);
         for (int i = 0; i < 300; i++) {
             queue.append(remote.message("t" + i % topics, Qos.AT_LEAST_ONCE, 10));
             remote.runFor(Duration.ofMillis(intervalMillis));
         }
         remote.runUntil("all is settled", () -> queue.settled().size() == 300);
-
         assertThat(remote.deliveries()).doesNotContain(0);
-        assertThat(remote.connectionAttempts()).isLessThan(50 + topics / 4);
     }
 
     /** The interval decides when the quota recovers. */
@@ -129,11 +141,12 @@ class ConnectorTest {
     }
 
     @Test
-    void thePauseForARemoteQuotaShowsInTheStatus() {
+    void theStatusSuggestsARateLimitWhileClosesAreTransient() {
         remote.setQuota(30);
         ConnectorPool pool = connect(bridge(), queue);
         append(queue, 200, Qos.AT_LEAST_ONCE, 10);
-        remote.runUntil("it pauses", () -> pool.isConnected() && problem(pool).contains("s after each close"));
+        remote.runUntil(
+                "it is reported", () -> pool.isConnected() && problem(pool).contains("set max_publish_rate"));
 
         assertThat(cause(pool)).isEqualTo(Cause.RATE_LIMITED);
         remote.setQuota(0);
@@ -143,18 +156,17 @@ class ConnectorTest {
     }
 
     @Test
-    void pacingNeitherHidesAPoisonMessageNorPreventsItsTimeout() {
+    void transientClosesNeitherHideAPoisonMessageNorPreventItsTimeout() {
         remote.setQuota(30);
         ConnectorPool pool = connect(bridge(), queue);
         append(queue, 200, Qos.AT_LEAST_ONCE, 10);
-        remote.runUntil("it pauses", () -> problem(pool).contains("set max_publish_rate"));
+        remote.runUntil("it is reported", () -> problem(pool).contains("set max_publish_rate"));
         remote.setQuota(0);
         remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
 
         queue.append(remote.poison("poison"));
         remote.runUntil("the message is named", () -> problem(pool).contains("after publishing to out/poison"));
         assertThat(cause(pool)).isEqualTo(Cause.POISON_SUSPECTED);
-        assertThat(problem(pool)).contains("set max_publish_rate");
 
         for (int i = 0; i < 320 && !queue.settled().containsKey(200L); i++) {
             append(queue, 1, Qos.AT_LEAST_ONCE, 10);
@@ -236,14 +248,16 @@ class ConnectorTest {
         assertThat(cause(pool)).isEqualTo(DeliveryProblem.Cause.POISON_SUSPECTED);
 
         append(queue, 1, Qos.AT_LEAST_ONCE, 10);
+        remote.runFor(Duration.ofSeconds(5));
         remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
         assertThat(queue.settled()).containsEntry(0L, Settlement.dropped(DropReason.HUNG_UP));
     }
 
     @Test
     void reportsTheCauseOfEachProblem() {
+        remote.giveReasons();
         remote.beginOutage();
-        ConnectorPool pool = start(bridge(), queue);
+        ConnectorPool pool = start(bridge().version(ProtocolVersion.V5), queue);
         assertThat(cause(pool)).isEqualTo(DeliveryProblem.Cause.NOT_CONNECTED_YET);
         remote.runUntil("the attempt fails", () -> cause(pool) == DeliveryProblem.Cause.DISCONNECTED);
         remote.repairLink();

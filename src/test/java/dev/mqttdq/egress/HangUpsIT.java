@@ -197,7 +197,7 @@ class HangUpsIT {
     }
 
     @Test
-    void namesAClientIdThatTwoSitesShare() {
+    void reportsAnUnstableConnectionIfTwoMqtt3SitesShareAClientId() {
         try (Mosquitto broker = Mosquitto.started()) {
             BridgeSettingsBuilder settings =
                     BridgeSettingsBuilder.to(broker.port()).version(ProtocolVersion.V4);
@@ -206,7 +206,7 @@ class HangUpsIT {
                 await().atMost(Duration.ofMinutes(1))
                         .untilAsserted(() -> assertThat(one.connector().problem()
                                         + two.connector().problem())
-                                .contains("same client ID 'connector-0'"));
+                                .contains("is unstable: it was closed"));
             }
         }
     }

@@ -75,7 +75,7 @@ class LoopedMessagesIT {
     @Test
     void skipsOnlySessionMarkersBelowTheirPrefix() {
         String marker = SessionMarker.unreserved(
-                SessionMarker.expecting(null, new Random(1)).fresh());
+                SessionMarker.expecting(null, 0, new Random(1)).fresh());
         try (ScriptedPeer broker = ScriptedPeer.started();
                 LocalSide side = LocalSide.at(broker.port()).start(queue)) {
             side.awaitSubscribed();

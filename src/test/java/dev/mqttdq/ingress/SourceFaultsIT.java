@@ -334,10 +334,10 @@ class SourceFaultsIT {
     }
 
     @Test
-    void namesAClientIdConflictThatTheBrokerDoesNotReport() {
+    void pointsToTheBrokersLogAfterClosesWithoutAReason() {
         broker.sessionPresent(true).on(SUBSCRIBE, Reaction.ANSWER_THEN_HANG_UP);
         try (LocalSide side = source().start(queue)) {
-            assertThat(side.awaitWarning("client_id_conflict").message()).contains("'local-b'");
+            assertThat(side.awaitWarning("frequent_disconnects").advice()).contains("'local-b'");
         }
     }
 

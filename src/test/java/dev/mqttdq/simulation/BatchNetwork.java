@@ -115,6 +115,10 @@ final class BatchNetwork implements AutoCloseable {
             return bridges.operations().bridges().get(0);
         }
 
+        void deleteIfFirst(String topic) {
+            ScriptedBridges.deleteIfFirst(bridges, name, topic);
+        }
+
         void pause() {
             bridges.operations().pause(name);
         }

@@ -87,6 +87,7 @@ final class BatchRelay {
 
     private void routeLater(Message batch, BooleanSupplier stillDue) {
         ledger.batchReordered(batch);
+        batch.contents.forEach(message -> message.batchDelayed = true);
         scheduler.after(Duration.ofMillis(random.nextInt(random.nextBoolean() ? 2_000 : 60_000)), () -> {
             if (stillDue.getAsBoolean()) {
                 route(batch);

@@ -353,6 +353,22 @@ class BatchScenariosTest {
         assertThat(site.bridge().losses().deadLetters()).isOne();
     }
 
+    @Test
+    @Tag("slow")
+    void deletingAMessageWithoutAReceiptFreesItsPartitionAtOnce() {
+        Node hub = network.start("hub", RECEIVER, "remotes.cloud.max_packet_size = 1MB");
+        Node site = sender("site", "");
+        burst(site, "d/large", 1, 1_100_000);
+        for (int i = 0; i < 240; i++) {
+            site.local.publish("d/" + i % 8, Integer.toString(i));
+            network.run(Duration.ofMillis(500));
+        }
+
+        site.deleteIfFirst("d/large");
+
+        network.runUntil(ofSeconds(5), () -> hub.bridge().counts().publish() == 240);
+    }
+
     /** The message alone exceeds its partition's share of the memory, or of the queue. */
     @ParameterizedTest
     @ValueSource(strings = {"buffer_pool_size = 16", "queue.max_total_bytes = 8MB"})

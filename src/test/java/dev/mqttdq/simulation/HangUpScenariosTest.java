@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A closed connection proves nothing: it may slow delivery, but must not drop, reorder or blame. */
 @Tag("slow")
+@Tag("ci")
 class HangUpScenariosTest {
     private static final String UP = """
             defaults = v2
@@ -37,6 +38,8 @@ class HangUpScenariosTest {
     private static final String DOWN =
             "bridges.down { source = cloud, remote = local, filter_topic = \"cmd/#\", remote_topic = \"${topic}\" }\n";
     private static final String BATCHED = "bridges.up.batch { topic = batches/site, max_delay = 100ms }\n";
+
+    private static final String LARGE = "x".repeat(3_000);
 
     private final Map<String, List<String>> sent = new TreeMap<>();
     private GatewaySite site;
@@ -134,7 +137,7 @@ class HangUpScenariosTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"18, 1, 2", "20, 1, 2", "60, 1, 2", "25, 1, 40", "20, 4, 40", "35, 4, 40", "900, 2, 40"})
+    @CsvSource({"18, 1, 2", "20, 1, 2", "60, 1, 2", "25, 1, 40", "20, 4, 40", "35, 4, 40"})
     void aRemoteThatClosesOnEverythingForAWhileGetsEachTopicInOrder(int seconds, int topics, int count)
             throws IOException {
         start(seconds, 1, "remotes.cloud.username = \"\"");
@@ -168,14 +171,15 @@ class HangUpScenariosTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3})
-    void batchesUnderARateLimitLoseNothing(int burst) throws IOException {
+    @CsvSource({"1, 0x96, 200", "3, 0x96, 200", "1, 0, 500", "3, 0, 500"})
+    void batchesUnderARateLimitLoseNothing(int burst, int code, int maxBatches) throws IOException {
+        site.restrictions.disconnectCode = code;
         site.restrictions.limitRate(0.5, burst);
         start(burst, 20, BATCHED);
         publish(600, 4, ofMillis(200));
 
         awaitAllPublished();
-        assertThat(site.bridge("up").batches().sent()).isLessThan(200);
+        assertThat(site.bridge("up").batches().sent()).isLessThan(maxBatches);
     }
 
     @ParameterizedTest
@@ -203,27 +207,69 @@ class HangUpScenariosTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", BATCHED})
-    void theOnlyTopicLosesOneMessageAtTheTimeoutAndKeepsTheRest(String settings) throws IOException {
-        start(1, 20, settings);
-        hangUpFor(ofMinutes(60), "");
-        publish(3, 1, Duration.ZERO);
+    @CsvSource({
+        "false, 1, 1MB, 4",
+        "true, 1, 1MB, 4",
+        "false, 2, 1MB, 4",
+        "false, 1, 0, 1",
+        "true, 1, 0, 1",
+        "false, 2, 0, 0"
+    })
+    void twelveTimeoutsOfARemoteThatClosesOnEverythingCostFewMessages(
+            boolean batched, int topics, String deadLetterBytes, int dropped) throws IOException {
+        start(1, 20, (batched ? BATCHED : "") + "bridges.up.queue.dead_letter_bytes = " + deadLetterBytes);
+        hangUpFor(ofMinutes(61), "");
+        publish(40, topics, Duration.ZERO);
+
         site.run(ofSeconds(299));
         assertThat(counts().drop()).isZero();
+        site.run(ofMinutes(55));
 
-        site.run(ofMinutes(30));
-        assertThat(counts().drop()).isOne();
+        assertThat(counts().drop()).isEqualTo(dropped);
         assertThat(status("up")).contains("the connection fails after publishing to");
+        site.runUntil(ofMinutes(5), () -> counts().publish() == 40 - dropped);
+        sent.keySet()
+                .forEach(topic -> assertThat(
+                                site.cloud.values(topic).stream().distinct().map(Integer::valueOf))
+                        .isSorted());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-1, 7", "3, 1"})
+    void aPoisonMessageOnEveryTopicStopsTheBridgeOnlyUntilItsLimit(int retries, int minutes) throws IOException {
+        closeOnLargeMessages();
+        start(1, 20, "remotes.cloud.proto_ver = v4, bridges.up.max_publish_retries = " + retries);
+        List.of("data/t0", "data/t1").forEach(topic -> site.local.publish(topic, LARGE));
+        publish(100, 2, ofMillis(100));
+
+        site.runUntil(ofMinutes(minutes), () -> counts().publish() == 100);
+        assertThat(counts().drop()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hang_up_timeout_s = 10", "max_publish_retries = 3"})
+    void theClosesOfARetainedPoisonMessageDoNotRestoreIt(String limit) throws IOException {
+        closeOnLargeMessages();
+        site.local.retain(1, "data/large", LARGE);
+        start(1, 20, "bridges.up { restore_retained = true, %s }".formatted(limit));
+        publish(240, 4, ofSeconds(1));
+
+        assertThat(counts().drop()).isOne();
+        assertThat(site.connectionAttempts).isLessThan(12);
+    }
+
+    private void closeOnLargeMessages() {
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onPublish(ModelConnection from, ModelBroker.Publication message, int id, boolean duplicate) {
+                return message.payload().length > 2_000 ? Verdict.CLOSE : Verdict.ACCEPT;
+            }
+        });
     }
 
     @Test
     void aBatchOnWhichTheRemoteClosesHoldsOnlyItsPartition() throws IOException {
-        site.cloud.model.policies.add(new BrokerPolicy() {
-            @Override
-            public Verdict onPublish(ModelConnection from, ModelBroker.Publication batch, int id, boolean duplicate) {
-                return batch.payload().length > 2_000 ? Verdict.CLOSE : Verdict.ACCEPT;
-            }
-        });
+        closeOnLargeMessages();
         start(1, 20, BATCHED);
         site.local.publish("data/large", new BigInteger(40_000, site.random).toString());
         publish(100, 20, ofSeconds(1));

@@ -690,6 +690,9 @@ final class Ledger {
         if (last.mayBeLostFromLog && last.excuse != null && last.receptions > 0) {
             return "a delayed batch overwrote it, whose sender had lost it with queue.sync = os";
         }
+        if (DISABLED.equals(last.excuse) && last.batchDelayed) {
+            return "a delayed batch overwrote it, whose sender had been purged";
+        }
         if (last.inDelayedBatch) {
             return "a delayed batch without receipts overwrote it";
         }

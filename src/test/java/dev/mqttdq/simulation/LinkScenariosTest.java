@@ -375,7 +375,7 @@ class LinkScenariosTest {
     }
 
     @Test
-    void aCompetitorWithAJitteredBackOffIsStillNamed() throws IOException {
+    void closesWithoutAReasonPointToTheBrokersLogAndNameNoCompetitor() throws IOException {
         site.start(DOWN + "remotes.cloud.max_reconnect_delay_s = 1");
         Random jitter = new Random(1);
         int named = 0;
@@ -385,7 +385,8 @@ class LinkScenariosTest {
             site.run(Duration.ofMillis(3_750 + jitter.nextInt(1_250)));
             site.gateway.closeAll();
             site.run(Duration.ofMillis(100));
-            named += warning("down", "client_id_conflict") == null ? 0 : 1;
+            assertThat(warning("down", "client_id_conflict")).isNull();
+            named += site.bridge("down").advice().contains("the broker's log") ? 1 : 0;
         }
 
         assertThat(named).isGreaterThan(40);

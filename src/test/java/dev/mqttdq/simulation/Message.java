@@ -89,6 +89,9 @@ final class Message {
     /** A copy of it was in a batch without receipts that later ones may have passed. */
     boolean inDelayedBatch;
 
+    /** The broker has held back or repeated a batch with it. */
+    boolean batchDelayed;
+
     /** With queue.sync = os, older messages may be delivered again without it. */
     boolean mayBeLostFromLog;
 

@@ -72,7 +72,7 @@ class ParkingScenariosTest {
     @Test
     void retriesBackOffUntilAChangedSettingReleasesTheTopic() {
         Outbound bridge = parkFor(ofMinutes(2), 100);
-        assertThat(site.broker.connections).isBetween(6, 11);
+        assertThat(site.broker.connections).isBetween(10, 15);
         assertThat(connector(bridge).backlog()).isEqualTo(100);
 
         bridge.connectors().reconfigure(settings.remoteTopic("allowed").build(Path.of("")));

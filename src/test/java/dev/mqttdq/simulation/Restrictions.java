@@ -15,7 +15,7 @@ final class Restrictions implements BrokerPolicy {
     /** The topics on which it closes the connection, as AWS IoT Core does. */
     Predicate<String> hangsUpOn = topic -> false;
 
-    /** Of the DISCONNECT that precedes such a close; 0 for none. */
+    /** Of the DISCONNECT that precedes such a close, or one for a rate limit; 0 for none. */
     int disconnectCode;
 
     /** The topics that its ACL denies. Only MQTT 5 is affected, as older versions lose such messages. */
@@ -57,7 +57,7 @@ final class Restrictions implements BrokerPolicy {
             return Verdict.disconnect(disconnectCode);
         }
         if (!isWithinQuota() || !takeToken()) {
-            return Verdict.CLOSE;
+            return Verdict.disconnect(disconnectCode);
         }
         return connection.v5 && message.qos() > 0 && denies.test(message.topic())
                 ? Verdict.reject(NOT_AUTHORIZED)

@@ -7,10 +7,13 @@ import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
 import java.util.ArrayList;
 import java.util.List;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
@@ -82,5 +85,19 @@ final class ScriptedBridges {
                 scheduler.clock());
         bridges.lifecycle().start();
         return bridges;
+    }
+
+    /** Deletes the first message of a partition if it has this topic. An operator's request would block the only thread. */
+    static void deleteIfFirst(BridgeAssembly bridges, String bridge, String topic) {
+        Object waiting = bridges.operations().kept(bridge).waiting();
+        for (Object each : (List<?>) new DirectFieldAccessor(waiting).getPropertyValue("partitions")) {
+            PartitionQueue partition = (PartitionQueue) each;
+            partition
+                    .browse(0, 1, 1)
+                    .thenAccept(first -> partition.delete(first.stream()
+                            .filter(stored -> stored.message().topic().equals(topic))
+                            .map(StoredMessage::offset)
+                            .toList()));
+        }
     }
 }

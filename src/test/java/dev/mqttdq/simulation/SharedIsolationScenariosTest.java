@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.simulation.PublishingSite.Outbound;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import java.time.Duration;
@@ -138,8 +139,12 @@ class SharedIsolationScenariosTest {
             for (int i = 0; i < 480; i++) {
                 append(bridge, i);
             }
-            site.run(SLOW.dividedBy(3));
-            site.link.cut();
+            for (int close = 0; close < Disconnect.CLOSES_FOR_SUSPICION; close++) {
+                site.runUntil("it is connected", MINUTE, bridge.connectors()::isConnected);
+                site.run(SLOW.dividedBy(3));
+                site.link.cut();
+                site.run(SLOW.dividedBy(3));
+            }
 
             site.runUntil(
                     "it is reported",
@@ -164,7 +169,7 @@ class SharedIsolationScenariosTest {
             site.run(MINUTE.multipliedBy(5));
 
             assertThat(site.broker.connections - connections).isLessThanOrEqualTo(30);
-            assertThat(bridge.queued()).isEqualTo(200);
+            assertThat(bridge.dropped()).as("after one and two timeouts").hasSize(2);
         }
     }
 

@@ -62,6 +62,12 @@ public final class SimulatedRemote implements AutoCloseable {
         return network;
     }
 
+    /** From now on, a DISCONNECT names an exceeded quota or a takeover. */
+    public void giveReasons() {
+        broker.policy(Restrictions.class).disconnectCode = 0x97;
+        broker.choices.add(ModelBroker.Choice.REPORTS_TAKEOVER);
+    }
+
     public int connectionAttempts() {
         return connectionAttempts;
     }

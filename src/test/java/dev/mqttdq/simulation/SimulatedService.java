@@ -21,9 +21,7 @@ import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.replay.ReplayProgress;
 import dev.mqttdq.replay.ReplayRange;
 import dev.mqttdq.store.LogId;
-import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StorageException;
-import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.Engine;
@@ -33,7 +31,6 @@ import dev.mqttdq.store.partition.PartitionQueues;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +40,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
@@ -256,19 +252,8 @@ final class SimulatedService implements ActiveConfiguration {
         }
     }
 
-    /** Uses the partitions directly, because the operator's request blocks its thread. */
     void deleteIfFirst(Message message) {
-        Object waiting =
-                bridges.operations().kept(world.scenario.nameOf(message.route)).waiting();
-        for (Object each : (List<?>) new DirectFieldAccessor(waiting).getPropertyValue("partitions")) {
-            PartitionQueue partition = (PartitionQueue) each;
-            partition
-                    .browse(0, 1, 1)
-                    .thenAccept(first -> partition.delete(first.stream()
-                            .filter(stored -> Arrays.equals(stored.message().payload(), message.payload()))
-                            .map(StoredMessage::offset)
-                            .toList()));
-        }
+        ScriptedBridges.deleteIfFirst(bridges, world.scenario.nameOf(message.route), message.topic);
     }
 
     /** Returns the progress of the replay; empty if it is refused. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.FileSystems;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
@@ -74,6 +75,25 @@ class SimulationTest {
                     .isGreaterThan(invariant.minimumShare);
         }
         assertThat(reach.missingEvents()).as("events that no seed has reached").isEmpty();
+    }
+
+    @Test
+    @Order(2)
+    void theLivenessPhaseReachesHealthyMessagesAndStuckRoutes() {
+        assumeTrue(passed == seeds().count() && passed >= 30, "fewer than 60 seeds may miss a lasting fault");
+        Reach reach = simulator.reach;
+        for (Reach.Invariant invariant : List.of(Reach.Invariant.PROGRESS, Reach.Invariant.VISIBLE)) {
+            assertThat(reach.checkedShare(invariant))
+                    .as("%s in%n%s", invariant, reach)
+                    .isGreaterThan(invariant.minimumShare);
+        }
+        assertThat(reach.missingEvents())
+                .doesNotContain(
+                        Reach.Event.LASTING_FLAPPING_LINK,
+                        Reach.Event.LASTING_POISON_TOPIC,
+                        Reach.Event.LASTING_POISON_ON_EVERY_TOPIC,
+                        Reach.Event.LASTING_DENIED_TOPIC,
+                        Reach.Event.LASTING_DIRECTORY_FAILURE);
     }
 
     /** Eight seeds, together with {@link EvenSeedsSimulationTest}. */

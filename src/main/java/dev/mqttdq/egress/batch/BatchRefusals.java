@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BatchRefusals {
 
-    private static final int MAX_PATIENCE = 1_024;
+    private static final int MAX_BATCHES_PER_INCREASE = 1_024;
+    private static final double SIMILAR_SIZE = 0.9;
     private static final long UNLIMITED = Integer.MAX_VALUE;
 
     private final HangUpPolicy policy;
@@ -21,7 +22,7 @@ final class BatchRefusals {
     private long maxBytes = UNLIMITED;
 
     /** The size doubles after this many delivered batches. Each failed increase doubles that number. */
-    private int patience = 1;
+    private int batchesPerIncrease = 1;
 
     private int deliveredAtSize;
     private boolean increased;
@@ -33,8 +34,10 @@ final class BatchRefusals {
     private long suspectOffset;
     private int rejections;
 
-    /** The size of the batch that is resent unchanged after a hang-up; 0 for none. */
-    private int hungUpBytes;
+    /** The closes with a batch in flight that may be due to its size. */
+    private int closes;
+
+    private boolean acceptedSinceClose;
 
     private int largestAcceptedBytes;
 
@@ -104,9 +107,11 @@ final class BatchRefusals {
 
     void delivered(BatchPacker.Packed batch) {
         clear();
-        if (maxBytes < UNLIMITED && ++deliveredAtSize >= patience) {
+        if (maxBytes < UNLIMITED && ++deliveredAtSize >= batchesPerIncrease) {
             // A batch beyond the last limit shows that the limit is gone.
-            patience = increased && batch.payload().length > maxBytes / 2 ? 1 : patience;
+            if (increased && batch.payload().length > maxBytes / 2) {
+                batchesPerIncrease = 1;
+            }
             maxBytes = Math.min(UNLIMITED, 2 * Math.max(maxBytes, batch.payload().length));
             deliveredAtSize = 0;
             increased = true;
@@ -123,17 +128,15 @@ final class BatchRefusals {
             if (ended.byRemote() && ended.offset() == offset) {
                 restoreSize();
             }
-        } else if (hungUpBytes > 0 && batch.payload().length >= hungUpBytes * 0.9) {
-            policy.recovered(now);
         }
-        hungUpBytes = 0;
+        acceptedSinceClose = true;
         largestAcceptedBytes = Math.max(largestAcceptedBytes, batch.payload().length);
     }
 
     /** The size was not the cause, and small batches worsen a rate limit. */
     private void restoreSize() {
         maxBytes = UNLIMITED;
-        patience = 1;
+        batchesPerIncrease = 1;
     }
 
     void rejected(BatchPacker.Packed batch) {
@@ -149,19 +152,26 @@ final class BatchRefusals {
         narrow(batch);
     }
 
-    /** The connection ended with this batch as the oldest in flight. */
-    void interrupted(BatchPacker.Packed batch, boolean closedByPeer, long now) {
-        // Smaller batches would worsen a rate limit, and a single failure is usually just a network fault.
-        boolean isTransient = closedByPeer && policy.areClosesTransient(now);
-        hungUpBytes = isTransient ? batch.payload().length : 0;
-        if (failuresInARow++ > 0 && !isTransient) {
+    /** Returns the count. An accepted batch resets it only if the remote is known to accept the size that failed now. */
+    int countClose(int largestInflightBytes) {
+        if (acceptedSinceClose && largestInflightBytes * SIMILAR_SIZE <= largestAcceptedBytes) {
+            closes = 0;
+        }
+        acceptedSinceClose = false;
+        return ++closes;
+    }
+
+    /** This batch was the oldest in flight at a suspicious close. It is first resent alone, because a later one may be the cause. */
+    void suspected(BatchPacker.Packed batch) {
+        if (failuresInARow++ > 0) {
             narrow(batch);
         }
     }
 
     private void narrow(BatchPacker.Packed batch) {
         if (batch.messages() > 1) {
-            patience = Math.min(MAX_PATIENCE, increased ? 2 * patience : patience);
+            batchesPerIncrease =
+                    Math.min(MAX_BATCHES_PER_INCREASE, increased ? 2 * batchesPerIncrease : batchesPerIncrease);
             maxBytes = batch.payload().length / 2;
             deliveredAtSize = 0;
             increased = false;

@@ -8,6 +8,7 @@ import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpPolicy;
+import dev.mqttdq.egress.retry.HangUpPolicy.Suspicion;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.send.ConnectorState;
 import dev.mqttdq.egress.send.Sender;
@@ -94,7 +95,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
             return;
         }
         if (!refusals.parked().isEmpty() && refusals.suspect() == null) {
-            StreamCursor due = hangUps.nextRetry(this, refusals.parked(), now());
+            StreamCursor due = turns.nextRetry(this, refusals.parked(), now());
             if (due != null) {
                 refusals.retry(due);
             }
@@ -252,15 +253,29 @@ public final class BatchSender extends Sender<BatchDelivery> {
     }
 
     @Override
-    public boolean interrupt(RemoteException reason, boolean proven) {
+    protected int countClose() {
+        return refusals.countClose(inflight.stream()
+                .mapToInt(delivery -> delivery.batch().payload().length)
+                .max()
+                .orElse(0));
+    }
+
+    @Override
+    public boolean interrupt(RemoteException reason) {
         BatchDelivery oldest = oldestInflight();
         boolean parked = false;
-        if (oldest != null && unsettled.contains(oldest) && mayBeOwnFault(reason)) {
-            parked = unsettled.size() == 1 && oldest.batch().messages() == 1 && wasAlone(reason);
+        if (oldest != null && unsettled.contains(oldest)) {
+            boolean suspected = suspicion == Suspicion.SUSPECTED;
+            boolean isRetry =
+                    refusals.parked().containsKey(oldest.batch().first().cursor());
+            parked = (suspected || isRetry)
+                    && unsettled.size() == 1
+                    && oldest.batch().messages() == 1
+                    && wasAlone(reason);
             if (parked) {
                 park(oldest, reason);
-            } else {
-                refusals.interrupted(oldest.batch(), reason.isHangUp(), now());
+            } else if (suspected) {
+                refusals.suspected(oldest.batch());
             }
         }
         requeue(reason);
@@ -270,9 +285,9 @@ public final class BatchSender extends Sender<BatchDelivery> {
     private void park(BatchDelivery single, RemoteException reason) {
         StreamCursor.Section section = single.batch().first();
         // Any other defect is that of all batches.
-        boolean proven = reason.code() == ReasonCodes.PACKET_TOO_LARGE;
+        boolean defective = reason.code() == ReasonCodes.PACKET_TOO_LARGE;
         HangUpPolicy.Decision decision = hungUp(new HangUpPolicy.Attempt(
-                section.firstOffset(), single.publish(), refusals.parked().get(section.cursor()), reason, proven));
+                section.firstOffset(), single.publish(), refusals.parked().get(section.cursor()), reason, defective));
         refusals.park(section.cursor(), decision.hangUp(), single.batch().payload().length);
         if (decision.kind() == PublishFailure.Kind.POISON) {
             drop(single, DropReason.HUNG_UP, String.valueOf(reason.getMessage()));
@@ -281,7 +296,10 @@ public final class BatchSender extends Sender<BatchDelivery> {
 
     @Override
     protected Collection<HangUp> parkedHangUps() {
-        refusals.parked().keySet().removeIf(cursor -> cursor.isEmpty() && cursor.feed.isExhausted());
+        refusals.parked()
+                .entrySet()
+                .removeIf(parked ->
+                        parked.getKey().feed.hasPassed(parked.getValue().offset()));
         return refusals.parked().values();
     }
 

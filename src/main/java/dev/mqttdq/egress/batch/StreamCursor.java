@@ -121,7 +121,8 @@ final class StreamCursor {
     UnconfirmedMessage unconfirmed() {
         if (unconfirmed != null && unsettledSections == 0) {
             StoredMessage first = waiting.peek();
-            if (first != null && first.offset() != unconfirmed.offset()) {
+            // The partition is not read during the back-off, so only the store knows that the message is gone.
+            if (first == null ? feed.hasPassed(unconfirmed.offset()) : first.offset() != unconfirmed.offset()) {
                 unconfirmed = null;
             }
         }

@@ -77,7 +77,6 @@ public final class DeliveryOutcomes {
     /** Discards an expired message, and dead-letters any other. */
     public void drop(PartitionFeed feed, StoredMessage stored, DropReason reason, int attempts, String detail) {
         if (attempts > 0) {
-            context.hangUps().deadLettered();
             rejection = null;
         }
 

@@ -206,6 +206,24 @@ public final class PartitionFeed {
         return attempts.of(message.offset());
     }
 
+    /** Counts a close against each message in flight, and returns their highest count. */
+    public int countClose() {
+        int highest = 0;
+        for (long offset : inflight) {
+            highest = Math.max(highest, attempts.countClose(offset, loop.nanoTime()));
+        }
+        return highest;
+    }
+
+    public void clearSuspects() {
+        attempts.clearSuspects();
+    }
+
+    /** Whether this message and all before it have left the queue, for example by deletion or expiry. */
+    public boolean hasPassed(long offset) {
+        return queue.snapshot().firstOffset() > offset;
+    }
+
     /** Has the messages now in flight sent one at a time on the next connection. */
     public void suspectInflight() {
         inflight.forEach(attempts::suspect);
@@ -291,7 +309,9 @@ public final class PartitionFeed {
 
     /** The connection closed while the message was in flight. Unless it has hung up, a {@link #rewind} must follow. */
     public void interrupted(StoredMessage message, boolean countsAsAttempt) {
-        attempts.interrupted(message.offset(), countsAsAttempt);
+        if (countsAsAttempt) {
+            attempts.countAttempt(message.offset());
+        }
         parked.cancelInterval(message.message().topic());
         if (hangUp(message) != null) {
             park(message, Duration.ZERO);

@@ -1,6 +1,5 @@
 package dev.mqttdq.egress.flow;
 
-import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.loop.RateLimit;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -15,18 +14,15 @@ public final class FlowControl {
 
     private final InflightWindow window;
     private final LinkShare link;
-    private final HangUpPolicy hangUps;
     private final Supplier<RateLimit> bridgeRate;
 
     private long throttledUntil;
     private Bottleneck bottleneck = Bottleneck.NONE;
     private long bottleneckAt;
 
-    public FlowControl(
-            InflightWindow window, LinkShare link, HangUpPolicy hangUps, Supplier<RateLimit> bridgeRate, long now) {
+    public FlowControl(InflightWindow window, LinkShare link, Supplier<RateLimit> bridgeRate, long now) {
         this.window = window;
         this.link = link;
-        this.hangUps = hangUps;
         this.bridgeRate = bridgeRate;
         throttledUntil = now;
     }
@@ -37,8 +33,7 @@ public final class FlowControl {
 
     /** Takes the rate permit for a message that is ready, or else sets {@link #throttledFor}. */
     public boolean acquire(long now) {
-        long wait = link.hasCredit() ? Math.max(0, hangUps.pauseNanos(now)) : CREDIT_CHECK;
-        wait = wait == 0 ? bridgeRate.get().acquire(now).toNanos() : wait;
+        long wait = link.hasCredit() ? bridgeRate.get().acquire(now).toNanos() : CREDIT_CHECK;
         throttledUntil = now + wait;
         return wait == 0;
     }

@@ -9,11 +9,11 @@ import java.util.TreeSet;
 
 /**
  * The failed attempts of a partition's messages, by offset. Survives reconnects but not restarts. Messages that were in flight together
- * when a connection closed are <em>suspects</em>, to be sent one at a time. Belongs to the connector's loop.
+ * at repeated closes are <em>suspects</em>, to be sent one at a time. Belongs to the connector's loop.
  */
 public final class AttemptHistory {
 
-    private static final Failures NONE = new Failures(0, false, 0);
+    private static final Failures NONE = new Failures(0, 0, 0);
 
     /** Brokers process in order, so a poison message is among the first unacknowledged ones. Each costs a round trip. */
     private static final int MAX_SUSPECTS = 32;
@@ -30,10 +30,10 @@ public final class AttemptHistory {
      * The history of one message.
      *
      * @param attempts failures attributable to it: it was rejected, or alone in flight when the connection closed
-     * @param interrupted whether it was in flight when a connection closed
+     * @param closes the connections that have ended while it was in flight
      * @param notBefore the earliest retry, on the loop's clock
      */
-    public record Failures(int attempts, boolean interrupted, long notBefore) {}
+    public record Failures(int attempts, int closes, long notBefore) {}
 
     public Failures of(long offset) {
         return byOffset.getOrDefault(offset, NONE);
@@ -46,12 +46,20 @@ public final class AttemptHistory {
     }
 
     public void rejected(long offset, long notBefore) {
-        byOffset.put(offset, new Failures(of(offset).attempts + 1, false, notBefore));
+        byOffset.put(offset, new Failures(of(offset).attempts + 1, 0, notBefore));
     }
 
-    public void interrupted(long offset, boolean attributable) {
+    /** The message was alone in flight at a close. */
+    public void countAttempt(long offset) {
         Failures earlier = of(offset);
-        byOffset.put(offset, new Failures(earlier.attempts + (attributable ? 1 : 0), true, earlier.notBefore));
+        byOffset.put(offset, new Failures(earlier.attempts + 1, earlier.closes, earlier.notBefore));
+    }
+
+    /** Returns the message's closes, including this one. */
+    public int countClose(long offset, long now) {
+        Failures earlier = of(offset);
+        byOffset.put(offset, new Failures(earlier.attempts, earlier.closes + 1, now));
+        return earlier.closes + 1;
     }
 
     /** A live view. A topic stays in it until the remote responds to one of its messages, or it has none left. */

@@ -1,6 +1,5 @@
 package dev.mqttdq.egress.retry;
 
-import java.time.Duration;
 import java.util.Comparator;
 
 /**
@@ -23,11 +22,4 @@ public record HangUp(
     public static final Comparator<HangUp> RETRY_ORDER = Comparator.<HangUp, Boolean>comparing(
                     hangUp -> hangUp.count != 1)
             .thenComparing((one, other) -> Long.signum(one.retryAtNanos - other.retryAtNanos));
-
-    private static final long VISIBLE_AFTER_NANOS = Duration.ofSeconds(5).toNanos();
-
-    /** A single hang-up is usually a network fault, and over before anyone needs to know. */
-    public boolean isWorthReporting(long nowNanos) {
-        return count > 1 || nowNanos - lastNanos >= VISIBLE_AFTER_NANOS;
-    }
 }

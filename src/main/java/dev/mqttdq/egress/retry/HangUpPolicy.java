@@ -5,269 +5,186 @@ import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
-import java.util.LinkedHashSet;
-import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides for one bridge when a {@link HangUp} is retried, and when it becomes a dead letter. A closed connection is
- * never proof against a message. A <em>recovery</em>, the acknowledgement of a message that had hung up, shows that
- * closes are transient. Thread-safe; times are monotonic nanoseconds.
+ * Decides for one bridge when closed connections point to a message, and when a {@link HangUp} becomes a dead letter. A
+ * close is never proof, so a message is suspected late, and the suspicion ends early. {@link RetryTurns} paces the
+ * retries. Thread-safe; times are monotonic nanoseconds.
+ *
+ * <p>At the end of a connection, a sender calls {@link #closed}, then {@link #suspicion}, and {@link #hungUp} if a
+ * suspect or a retry was alone in flight. It calls {@link #accepted} for each acknowledgement, and then
+ * {@link #retryAccepted} if that was for a retry.
  */
 public final class HangUpPolicy {
-    public static final String PACING =
-            "the remote has accepted a message on which the connection had closed, so the bridge"
-                    + " pauses for 5 s after each close; if the remote limits the rate, set max_publish_rate";
 
     private static final Logger log = LoggerFactory.getLogger(HangUpPolicy.class);
-    private static final long PACE_NANOS = Duration.ofSeconds(5).toNanos();
-    private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
-    private static final long MIN_RECONNECT_NANOS = Duration.ofMillis(250).toNanos();
-    private static final int QUICK_RECONNECTS = 8;
 
-    /** The delays grow by these steps with each hang-up, while the remote accepts nothing. */
-    private static final long RECONNECT_STEP_NANOS = Duration.ofMillis(5).toNanos();
+    private static final long TRANSIENT_NANOS = Duration.ofMinutes(1).toNanos();
 
-    private static final long RETRY_STEP_NANOS = Duration.ofMillis(100).toNanos();
+    /** An idle connection that ends sooner than this could not have delivered any message. */
+    private static final Duration USABLE_LIFETIME = Duration.ofSeconds(5);
+
+    /** What a close says about the messages that were in flight. */
+    public enum Suspicion {
+        /** A bad link explains it. The messages are resent with the normal window. */
+        NONE,
+        /** The same although it repeats, because the remote has recently accepted a message that had hung up. */
+        TRANSIENT,
+        /** Several messages are sent one at a time, and a single one parks its topic. */
+        SUSPECTED
+    }
 
     /**
      * A message that was alone in flight at the end of a connection.
      *
      * @param earlier the last hang-up on its topic; null for none
-     * @param proven whether the remote has named a defect of the message
+     * @param defective whether the remote has named a defect of the message
      */
     public record Attempt(
-            long offset, OutboundPublish publish, @Nullable HangUp earlier, RemoteException cause, boolean proven) {}
+            long offset, OutboundPublish publish, @Nullable HangUp earlier, RemoteException cause, boolean defective) {}
 
     /** @param hangUp replaces the earlier one of the topic */
     public record Decision(Kind kind, HangUp hangUp) {}
 
     private final String bridge;
     private final BackOff delays;
+    private final RetryTurns turns;
 
-    /** The senders that wait for a retry, in the order of their turns. */
-    private final Set<Object> turns = new LinkedHashSet<>();
+    private long transientUntilNanos;
 
-    private int parkedTopics;
-    private long nextRetryNanos;
-    private long recoveredAtNanos;
-    private long releasedAtNanos;
-    private long outageAtNanos;
+    /** The last recovery or outage, at which every {@code hang_up_timeout_s} began again. */
+    private long restartedAtNanos;
+
     private long acceptedAtNanos;
-    private long hungUpAtNanos;
     private long timedOutAtNanos;
-    private boolean acceptedSinceTimeout = true;
-    private boolean drainsFormerPartitions;
 
-    /** Since the last acknowledgement. If several messages fail, the remote is at fault, and no attempt counts. */
-    private int hangUpsInARow;
+    /** The dead letters of {@code hang_up_timeout_s} since the last acknowledgement. */
+    private int timeoutsInARow;
 
-    private int messagesInARow;
-
-    /** This and the next let a healthy bridge skip the lock. */
-    private volatile boolean awaitsAcceptance;
-
-    private volatile long pausedUntilNanos;
+    /** Null once the remote has accepted a later message, which lets a healthy bridge skip the lock. */
+    private volatile @Nullable HangUp lastHangUp;
 
     public HangUpPolicy(String bridge, BackOff delays, long now) {
         this.bridge = bridge;
         this.delays = delays;
-        long longAgo = now - MINUTE_NANOS;
-        nextRetryNanos = longAgo;
-        recoveredAtNanos = longAgo;
-        releasedAtNanos = longAgo;
-        outageAtNanos = longAgo;
-        acceptedAtNanos = longAgo;
-        hungUpAtNanos = longAgo;
-        pausedUntilNanos = longAgo;
+        turns = new RetryTurns(now);
+        transientUntilNanos = now;
+        restartedAtNanos = now;
+        acceptedAtNanos = now;
+    }
+
+    public RetryTurns turns() {
+        return turns;
+    }
+
+    public void closed(RemoteException cause, long now) {
+        Disconnect facts = cause.disconnect();
+        if (cause.isBrokerFault()
+                || (facts != null && facts.publishes() == 0 && facts.lifetime().compareTo(USABLE_LIFETIME) < 0)) {
+            outage(now);
+        }
+    }
+
+    /** The remote could not have accepted any message, so each timeout begins again. */
+    public synchronized void outage(long now) {
+        restartedAtNanos = now;
+    }
+
+    /** @param closes the highest number of closes at which one of the messages was in flight, including this one */
+    public synchronized Suspicion suspicion(int closes, RemoteException cause, long now) {
+        if (ReasonCodes.namesDefect(cause.code())) {
+            return Suspicion.SUSPECTED;
+        }
+        if (closes < Disconnect.CLOSES_FOR_SUSPICION) {
+            return Suspicion.NONE;
+        }
+        return now - transientUntilNanos < 0 ? Suspicion.TRANSIENT : Suspicion.SUSPECTED;
     }
 
     /** @param timeout {@code hang_up_timeout_s} */
-    public synchronized Decision hungUp(Attempt attempt, Duration timeout, long now) {
+    public synchronized Decision hungUp(Attempt attempt, Duration timeout, boolean keepsDeadLetters, long now) {
         HangUp earlier = attempt.earlier();
         boolean byRemote = attempt.cause().isHangUp();
-        long since = earlier != null && earlier.offset() == attempt.offset() && byRemote && isUninterrupted(earlier)
+        long since = byRemote && earlier != null && earlier.offset() == attempt.offset() && isUninterrupted(earlier)
                 ? earlier.sinceNanos()
                 : now;
-        boolean timedOut = !timeout.isZero() && now - since >= timeout.toNanos() && mayTimeOut(since, timeout, now);
-        if (messagesInARow == 0 || earlier == null || earlier.lastNanos() != hungUpAtNanos) {
-            messagesInARow++;
-        }
-        hangUpsInARow++;
-        hungUpAtNanos = now;
-        awaitsAcceptance = true;
-        if (timedOut) {
-            acceptedSinceTimeout = false;
+        long untilTimeout = nanosUntilTimeout(since, timeout, keepsDeadLetters, now);
+        if (untilTimeout <= 0) {
+            timeoutsInARow++;
             timedOutAtNanos = now;
         }
-        if (earlier != null) {
-            postponeRetries(now);
+        Kind kind = Kind.POISON;
+        int count = 0;
+        long retryAt = now;
+        if (!attempt.defective() && untilTimeout > 0) {
+            kind = Kind.INTERRUPTED_ALONE;
+            count = earlier == null ? 1 : earlier.count() + 1;
+            retryAt += Math.min(delays.after(count).toNanos(), untilTimeout);
         }
-
-        int count = earlier == null ? 1 : earlier.count() + 1;
-        long delay = delays.after(count).toNanos();
-        long untilTimeout = since + timeout.toNanos() - now;
-        Kind kind = messagesInARow > 1 ? Kind.INTERRUPTED : Kind.INTERRUPTED_ALONE;
-        if (attempt.proven() || timedOut) {
-            kind = Kind.POISON;
-            count = 0;
-            delay = 0;
-        } else if (untilTimeout > 0) {
-            delay = Math.min(delay, untilTimeout);
-        }
-        HangUp hangUp =
-                new HangUp(attempt.offset(), count, since, now, now + delay, byRemote, describe(attempt.publish()));
+        HangUp hangUp = new HangUp(attempt.offset(), count, since, now, retryAt, byRemote, describe(attempt.publish()));
+        lastHangUp = hangUp;
+        turns.hungUp(earlier != null, now);
         log.debug("{}: {} after {} ({})", bridge, kind, hangUp, attempt.cause().getMessage());
         return new Decision(kind, hangUp);
     }
 
-    /** Keeps a remote that refuses everything from turning the backlog into dead letters. */
-    private boolean mayTimeOut(long sinceNanos, Duration timeout, long now) {
-        if (drainsFormerPartitions) {
-            // All new messages wait for these, so an acknowledgement may never come.
-            return acceptedSinceTimeout || now - timedOutAtNanos >= timeout.toNanos();
-        }
-        return acceptedSinceTimeout && (acceptedAtNanos - sinceNanos > 0 || parkedTopics <= 1);
-    }
-
-    public synchronized void setDrainsFormerPartitions(boolean drains) {
-        drainsFormerPartitions = drains;
-    }
-
     private boolean isUninterrupted(HangUp earlier) {
-        return earlier.byRemote()
-                && earlier.sinceNanos() - recoveredAtNanos > 0
-                && earlier.sinceNanos() - outageAtNanos > 0;
+        return earlier.byRemote() && earlier.sinceNanos() - restartedAtNanos > 0;
     }
 
-    private String describe(OutboundPublish sent) {
-        return "the connection fails after publishing to %s (%d bytes, QoS %d%s); %s%s"
+    /** The wait doubles while nothing is accepted, so that a remote that refuses everything costs few dead letters. */
+    private long nanosUntilTimeout(long sinceNanos, Duration timeout, boolean keepsDeadLetters, long now) {
+        // Without dead letters a wrong guess destroys a message, so the remote must accept others if there are any.
+        boolean singledOut = timeoutsInARow == 0 && (acceptedAtNanos - sinceNanos > 0 || turns.parkedTopics() <= 1);
+        if (timeout.isZero() || !(keepsDeadLetters || singledOut)) {
+            return Long.MAX_VALUE;
+        }
+        long own = sinceNanos + timeout.toNanos() - now;
+        return timeoutsInARow == 0
+                ? own
+                : Math.max(own, timedOutAtNanos + (timeout.toNanos() << (timeoutsInARow - 1)) - now);
+    }
+
+    private static String describe(OutboundPublish sent) {
+        return "the connection fails after publishing to %s (%d bytes, QoS %d%s); the message is retried%s"
                 .formatted(
                         Printable.of(sent.topic()),
                         sent.payload().length,
                         sent.qos().value(),
                         sent.retain() ? ", retained" : "",
-                        messagesInARow > 1 ? "other messages fail too, so all are kept" : "the message is retried",
                         PublishFailure.poisonHint(sent));
     }
 
     /** The remote has acknowledged a message. Only one that was sent after the last hang-up says anything new. */
     public void accepted(long sentAtNanos) {
-        if (awaitsAcceptance) {
-            synchronized (this) {
-                if (sentAtNanos - hungUpAtNanos > 0) {
-                    awaitsAcceptance = false;
-                    acceptedAtNanos = sentAtNanos;
-                    acceptedSinceTimeout = true;
-                    hangUpsInARow = 0;
-                    messagesInARow = 0;
-                }
+        if (lastHangUp == null) {
+            return;
+        }
+        synchronized (this) {
+            HangUp last = lastHangUp;
+            if (last != null && sentAtNanos - last.lastNanos() > 0) {
+                lastHangUp = null;
+                acceptedAtNanos = sentAtNanos;
+                timeoutsInARow = 0;
+                turns.accepted();
             }
         }
     }
 
-    /**
-     * The remote has acknowledged the retry of a parked topic, which may be a later message than the one that hung up.
-     */
+    /** The remote has acknowledged a retry. That is a <em>recovery</em> if it was the very message that had hung up. */
     public synchronized void retryAccepted(HangUp hangUp, long offset, long now) {
-        nextRetryNanos = now;
+        turns.endTurn(now);
         if (hangUp.byRemote() && hangUp.offset() == offset) {
-            recovered(now);
+            log.debug("{}: the remote has accepted a message after a hang-up; releasing the parked topics", bridge);
+            transientUntilNanos = now + TRANSIENT_NANOS;
+            restartedAtNanos = now;
+            turns.release(now);
         }
-    }
-
-    public synchronized void recovered(long now) {
-        log.debug("{}: the remote has accepted a message after a hang-up; releasing the parked topics", bridge);
-        recoveredAtNanos = now;
-        release(now);
-    }
-
-    /** The failures of a dead letter no longer keep the attempts of the next message from counting. */
-    public synchronized void deadLettered() {
-        messagesInARow = 0;
-    }
-
-    /** Ends the back-off of all parked topics. */
-    public synchronized void release(long now) {
-        releasedAtNanos = now;
-        nextRetryNanos = now;
-    }
-
-    /** The remote could not have accepted any message, so each timeout begins again. */
-    public synchronized void outage(long now) {
-        outageAtNanos = now;
-    }
-
-    public synchronized boolean areClosesTransient(long now) {
-        return now - recoveredAtNanos < MINUTE_NANOS;
-    }
-
-    /** Call it for every connection that ends, before {@link #hungUp}. */
-    public synchronized void closed(RemoteException cause, long now) {
-        Disconnect facts = cause.disconnect();
-        if (cause.isBrokerFault()
-                || (facts != null && facts.publishes() == 0 && facts.lifetime().toNanos() < PACE_NANOS)) {
-            outage(now);
-        } else if (cause.isHangUp() && facts != null && facts.ownPublishes() > 0 && areClosesTransient(now)) {
-            log.debug("{}: pausing after a close, because closes are transient", bridge);
-            pausedUntilNanos = now + PACE_NANOS;
-        }
-    }
-
-    /** Zero or less unless the bridge pauses. */
-    public long pauseNanos(long now) {
-        return pausedUntilNanos - now;
-    }
-
-    /** Other topics wait for the connection, so this replaces its back-off after a hang-up. */
-    public synchronized Duration reconnectDelay() {
-        long shortest = hangUpsInARow <= QUICK_RECONNECTS ? MIN_RECONNECT_NANOS : 2 * MIN_RECONNECT_NANOS;
-        return Duration.ofNanos(Math.min(PACE_NANOS, Math.max(shortest, hangUpsInARow * RECONNECT_STEP_NANOS)));
-    }
-
-    /** Leaves the other topics some time before a retry may close the connection again. A pause does that by itself. */
-    public synchronized void postponeRetries(long now) {
-        if (!areClosesTransient(now)) {
-            nextRetryNanos = now + Math.min(MINUTE_NANOS, Math.max(PACE_NANOS, hangUpsInARow * RETRY_STEP_NANOS));
-        }
-    }
-
-    /**
-     * Chooses what a sender retries now; null for nothing. A sender with a retry that is due keeps its place in the
-     * line until it gets its turn or calls {@link #leave}.
-     */
-    public synchronized <T> @Nullable T nextRetry(Object sender, Map<T, HangUp> parked, long now) {
-        if (now - nextRetryNanos < 0 && turns.contains(sender)) {
-            return null;
-        }
-        T due = parked.entrySet().stream()
-                .filter(entry -> now - entry.getValue().retryAtNanos() >= 0
-                        || releasedAtNanos - entry.getValue().lastNanos() > 0)
-                .min(Map.Entry.comparingByValue(HangUp.RETRY_ORDER))
-                .map(Map.Entry::getKey)
-                .orElse(null);
-        if (due != null && !areClosesTransient(now)) {
-            turns.add(sender);
-            if (now - nextRetryNanos < 0 || !turns.iterator().next().equals(sender)) {
-                return null;
-            }
-            postponeRetries(now);
-        }
-        leave(sender);
-        return due;
-    }
-
-    public synchronized void leave(Object sender) {
-        turns.remove(sender);
-    }
-
-    /** The number of parked topics has changed by this much. */
-    public synchronized void countParked(int change) {
-        parkedTopics += change;
     }
 }

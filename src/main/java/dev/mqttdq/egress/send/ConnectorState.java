@@ -7,10 +7,7 @@ public enum ConnectorState {
     CONNECTING,
     /** Connected, and waiting for the {@code SendGate}. */
     GATED,
-    /** Publishing, but the remote has not responded to any message on this connection yet. */
-    UNPROVEN,
-    /** Publishing, and the remote has responded. */
-    PROVEN,
+    PUBLISHING,
     /** Completes the exchanges of a resumed session, then reconnects with a new session. */
     RESUMING,
     /** Waits for the messages in flight, then reconnects: with new credentials, to another server, or as {@code ConnectionDemand} asks. */
@@ -26,8 +23,7 @@ public enum ConnectorState {
             case STOPPED -> true;
             case CONNECTING -> this != CONNECTING;
             case GATED, RESUMING -> this == CONNECTING;
-            case UNPROVEN -> this == GATED;
-            case PROVEN -> this == UNPROVEN;
+            case PUBLISHING -> this == GATED;
             case ROTATING -> canRotate();
         };
         if (!legal) {
@@ -38,7 +34,7 @@ public enum ConnectorState {
 
     /** Whether new messages may be sent. */
     public boolean isPublishing() {
-        return this == UNPROVEN || this == PROVEN;
+        return this == PUBLISHING;
     }
 
     public boolean canRotate() {

@@ -22,11 +22,6 @@ public final class Delivery extends Transmission {
         this.message = message;
     }
 
-    /** Whether the previous attempt ended with a disconnect. */
-    boolean wasInterruptedBefore() {
-        return feed.failures(message).interrupted();
-    }
-
     @Override
     public void settle() {
         resolve();

@@ -5,6 +5,7 @@ import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpPolicy;
+import dev.mqttdq.egress.retry.HangUpPolicy.Suspicion;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.PublishingConnection;
@@ -24,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends each message as a packet of its own. Messages that were in flight together at a close are sent one at a time.
- * One that was alone parks its topic, and is retried alone when the {@link HangUpPolicy} allows it.
+ * Sends each message as a packet of its own. Messages that the {@link HangUpPolicy} suspects are sent one at a time.
+ * A suspect that is alone at a close parks its topic, and is retried alone in its turn.
  */
 public final class MessageSender extends Sender<Delivery> {
 
@@ -33,12 +34,12 @@ public final class MessageSender extends Sender<Delivery> {
 
     private static final long TURN_CHECK_NANOS = Duration.ofMillis(250).toNanos();
 
-    /** A short restriction follows many an ordinary disconnect. */
+    /** A short restriction is over before anyone needs to know. */
     private static final long RESTRICTION_VISIBLE_NANOS = Duration.ofSeconds(5).toNanos();
 
     private static final DeliveryProblem RESTRICTED = new DeliveryProblem(
             DeliveryProblem.Cause.POISON_SUSPECTED,
-            "the connection has closed with messages in flight, so they are sent one at a time to find out whether one is the cause");
+            "the connection has closed repeatedly with the same messages in flight, so they are sent one at a time to find out whether one is the cause");
 
     private boolean downgradeLogged;
 
@@ -103,10 +104,10 @@ public final class MessageSender extends Sender<Delivery> {
         nextTurnCheckNanos = now() + TURN_CHECK_NANOS;
         Map<Runnable, HangUp> parked = new LinkedHashMap<>();
         // A turn that cannot be used now would add to a later one.
-        if (!isRestricted() && hangUps.pauseNanos(now()) <= 0) {
+        if (!isRestricted()) {
             feeds.forEach(feed -> parked.putAll(feed.awaitingTurn()));
         }
-        Runnable resume = hangUps.nextRetry(this, parked, now());
+        Runnable resume = turns.nextRetry(this, parked, now());
         if (resume != null) {
             resume.run();
         }
@@ -130,17 +131,26 @@ public final class MessageSender extends Sender<Delivery> {
     }
 
     @Override
-    public boolean interrupt(RemoteException reason, boolean proven) {
+    protected int countClose() {
+        return feeds.all().stream().mapToInt(PartitionFeed::countClose).max().orElse(0);
+    }
+
+    @Override
+    public boolean interrupt(RemoteException reason) {
         connected = false;
         if (wasAlone(reason)) {
-            park(inflight.iterator().next(), reason);
-            return true;
-        }
-        if (mayBeOwnFault(reason)) {
-            interruptedAmongOthers |= inflight.size() == 1;
-            if (!proven || inflight.stream().anyMatch(Delivery::wasInterruptedBefore)) {
-                feeds.forEach(PartitionFeed::suspectInflight);
+            Delivery alone = inflight.iterator().next();
+            if (retry != null || suspicion == Suspicion.SUSPECTED) {
+                park(alone, reason);
+                return true;
             }
+            alone.complete(new PublishFailure(PublishFailure.Kind.INTERRUPTED_ALONE, reason));
+        }
+        if (suspicion == Suspicion.SUSPECTED) {
+            interruptedAmongOthers |= inflight.size() == 1;
+            feeds.forEach(PartitionFeed::suspectInflight);
+        } else if (suspicion == Suspicion.TRANSIENT) {
+            feeds.forEach(PartitionFeed::clearSuspects);
         }
         requeue(reason);
         return false;
@@ -180,7 +190,8 @@ public final class MessageSender extends Sender<Delivery> {
         }
         Delivery begunRetry = retry != null && deliveries.remove(retry) ? retry : null;
         if (!deliveries.isEmpty()) {
-            // Stopping a whole shared connection for a round trip is reserved for messages that have failed twice.
+            // Stopping a whole shared connection for a round trip is reserved for suspects that have failed among
+            // others.
             transmit(connection, onlySuspects && interruptedAmongOthers, deliveries);
         }
         if (begunRetry != null) {

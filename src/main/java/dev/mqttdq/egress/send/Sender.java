@@ -14,8 +14,10 @@ import dev.mqttdq.egress.flow.InflightWindow;
 import dev.mqttdq.egress.flow.LinkShare;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpPolicy;
+import dev.mqttdq.egress.retry.HangUpPolicy.Suspicion;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.RetryPolicy;
+import dev.mqttdq.egress.retry.RetryTurns;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
@@ -31,7 +33,6 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.support.GenericMessage;
 
@@ -52,6 +53,10 @@ public abstract class Sender<T extends Transmission> {
     public record Parts(
             ConnectorContext context, EventLoop loop, PartitionFeeds feeds, CoalescedTask pump, Runnable onResponse) {}
 
+    private static final DeliveryProblem TRANSIENT_CLOSES = new DeliveryProblem(
+            DeliveryProblem.Cause.RATE_LIMITED,
+            "the connection closes repeatedly, and the remote accepts such messages later; if it limits the rate, set max_publish_rate");
+
     protected final ConnectorContext context;
     public final EventLoop loop;
     protected final PartitionFeeds feeds;
@@ -60,6 +65,7 @@ public abstract class Sender<T extends Transmission> {
     protected final LinkShare link;
     protected final FlowControl flow;
     protected final HangUpPolicy hangUps;
+    protected final RetryTurns turns;
     private final Runnable onResponse;
     private final AckTimeout ackTimeout;
     private final BackOff retryDelays;
@@ -70,6 +76,9 @@ public abstract class Sender<T extends Transmission> {
 
     protected BridgeSettings settings;
     protected Connack limits = Connack.UNLIMITED;
+    /** Of the last close. It ends with a response. */
+    protected Suspicion suspicion = Suspicion.NONE;
+
     private int parkedTopics;
     private boolean retryFailed;
     private @Nullable DeliveryProblem hangUpProblem;
@@ -82,13 +91,14 @@ public abstract class Sender<T extends Transmission> {
         context = parts.context();
         loop = parts.loop();
         hangUps = context.hangUps();
+        turns = hangUps.turns();
         feeds = parts.feeds();
         pump = parts.pump();
         onResponse = parts.onResponse();
         this.settings = settings;
         window = new InflightWindow(settings.maxInflight());
         link = context.sending().links().join(settings);
-        flow = new FlowControl(window, link, hangUps, context.rate()::get, now());
+        flow = new FlowControl(window, link, context.rate()::get, now());
         ackTimeout = new AckTimeout(settings.ackTimeout());
         retryDelays = new BackOff(context.runtime().network().random());
         outcomes = new DeliveryOutcomes(settings.name(), context);
@@ -123,6 +133,11 @@ public abstract class Sender<T extends Transmission> {
         return inflight.isEmpty() && inflightMessages() == 0;
     }
 
+    /** Whether any message is in flight or waits for the remote. */
+    public final boolean hasMessages() {
+        return !isIdle() || feeds.any(PartitionFeed::isBehind) || isBacklogged();
+    }
+
     public final boolean hasQos2Inflight() {
         return inflight.stream().anyMatch(packet -> packet.publish().qos() == Qos.EXACTLY_ONCE);
     }
@@ -136,10 +151,12 @@ public abstract class Sender<T extends Transmission> {
     /**
      * Fails the packets that were in flight at the end of a connection.
      *
-     * @param proven whether the remote had responded to a message on it
      * @return whether the {@link HangUpPolicy} has taken charge of one, and so paces the next close
      */
-    public abstract boolean interrupt(RemoteException reason, boolean proven);
+    public abstract boolean interrupt(RemoteException reason);
+
+    /** Counts a close against the messages in flight, and returns their highest count. */
+    protected abstract int countClose();
 
     /** Whether the connection ended for no known reason, with one packet of this sender and nothing else in flight. */
     protected final boolean wasAlone(RemoteException reason) {
@@ -150,23 +167,23 @@ public abstract class Sender<T extends Transmission> {
     }
 
     /** Whether a packet of this sender can have ended the connection. */
-    protected static boolean mayBeOwnFault(RemoteException reason) {
+    private static boolean mayBeOwnFault(RemoteException reason) {
         Disconnect facts = reason.disconnect();
         return !reason.isOwnReconnect() && !reason.isBrokerFault() && (facts == null || facts.ownPublishes() > 0);
     }
 
     protected final HangUpPolicy.Decision hungUp(HangUpPolicy.Attempt attempt) {
         retryFailed = attempt.earlier() != null;
-        return hangUps.hungUp(attempt, settings.hangUpTimeout(), now());
+        return hangUps.hungUp(
+                attempt, settings.hangUpTimeout(), settings.queue().deadLetterBytes() > 0, now());
     }
 
     /** Updates the policy and the status. Call it periodically, and after a disconnect. */
     public final void sampleHangUps() {
         Collection<HangUp> parked = parkedHangUps();
-        hangUps.countParked(parked.size() - parkedTopics);
+        turns.countParked(parked.size() - parkedTopics);
         parkedTopics = parked.size();
         hangUpProblem = parked.stream()
-                .filter(hangUp -> hangUp.isWorthReporting(now()))
                 .max(Comparator.comparingLong(HangUp::lastNanos))
                 .map(hangUp -> new DeliveryProblem(DeliveryProblem.Cause.POISON_SUSPECTED, hangUp.description()))
                 .orElse(null);
@@ -174,13 +191,9 @@ public abstract class Sender<T extends Transmission> {
 
     /** How closed connections are delaying messages; null if they are not. */
     public @Nullable DeliveryProblem closeProblem() {
-        // The margin keeps the status steady from one pause to the next.
-        if (hangUps.pauseNanos(now()) <= -TimeUnit.SECONDS.toNanos(1)) {
-            return hangUpProblem;
-        }
-        return hangUpProblem == null
-                ? new DeliveryProblem(DeliveryProblem.Cause.RATE_LIMITED, HangUpPolicy.PACING)
-                : new DeliveryProblem(hangUpProblem.cause(), hangUpProblem.text() + "; " + HangUpPolicy.PACING);
+        return hangUpProblem == null && suspicion == Suspicion.TRANSIENT && hasMessages()
+                ? TRANSIENT_CLOSES
+                : hangUpProblem;
     }
 
     /** Why messages are not delivered although the connection works; null if there is no such problem. */
@@ -190,7 +203,7 @@ public abstract class Sender<T extends Transmission> {
 
     public void reconfigure(BridgeSettings settings) {
         this.settings = settings;
-        hangUps.release(now());
+        turns.release(now());
         feeds.forEach(PartitionFeed::intervalChanged);
     }
 
@@ -205,14 +218,17 @@ public abstract class Sender<T extends Transmission> {
         if (retryFailed) {
             // On a slow link, reconnecting could use up the time that is meant for the other topics.
             retryFailed = false;
-            hangUps.postponeRetries(now());
+            turns.postpone(now());
         }
     }
 
     /** Counts the retries that a disconnect causes. The packets stay in flight until {@link #requeue} or {@link #resume}. */
     public final void disconnected(RemoteException reason) {
         hangUps.closed(reason, now());
-        hangUps.leave(this);
+        turns.leave(this);
+        suspicion = !inflight.isEmpty() && mayBeOwnFault(reason)
+                ? hangUps.suspicion(countClose(), reason, now())
+                : Suspicion.NONE;
         outcomes.countRetries(
                 reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, inflightMessages());
         if (reason.isTimeout()) {
@@ -281,7 +297,7 @@ public abstract class Sender<T extends Transmission> {
     /** Waiting for messages, for an operator, or for a rate limit that other connectors use up is not a stall. Call it periodically. */
     public final void sampleProgress(boolean paused, boolean healthy) {
         boolean heldBack = paused || (flowStats.bottleneck() == Bottleneck.RATE_LIMIT && healthy);
-        if (isIdle() && (heldBack || !(feeds.any(PartitionFeed::isBehind) || isBacklogged()))) {
+        if ((heldBack && isIdle()) || !hasMessages()) {
             progressed();
         }
     }
@@ -328,6 +344,7 @@ public abstract class Sender<T extends Transmission> {
             hangUps.accepted(packet.sentAtNanos());
         }
         if (isResponse(failure)) {
+            suspicion = Suspicion.NONE;
             onResponse.run();
             ackTimeout.acknowledged(packet.publish().payload().length, now() - packet.sentAtNanos());
         }

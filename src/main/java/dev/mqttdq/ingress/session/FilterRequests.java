@@ -3,14 +3,18 @@ package dev.mqttdq.ingress.session;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Suback;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +23,13 @@ import org.jspecify.annotations.Nullable;
  * Tracks the SUBSCRIBE of each filter of a session, so that only refused filters are requested again. Belongs to the session's loop.
  *
  * <p>Some brokers refuse a filter by closing the connection. After a close with unanswered requests, filters are therefore requested
- * one at a time. One that causes repeated closes counts as refused, which lets the others work between its retries.
+ * one at a time. One that is unanswered at repeated closes is held back, which lets the others work between its retries.
+ * A bad link looks the same, so it counts as refused only when a retry ends a connection that had been stable.
  */
 final class FilterRequests {
 
-    private static final int CLOSES_FOR_REFUSAL = 2;
+    /** Less than the wait for the first retry. */
+    private static final Duration STABLE_LIFETIME = Duration.ofSeconds(4);
 
     private final Set<TopicFilter> due = new LinkedHashSet<>();
     private final Set<TopicFilter> unanswered = new LinkedHashSet<>();
@@ -35,6 +41,12 @@ final class FilterRequests {
     /** Consecutive closes while only this filter was unanswered. Outlives the connection. */
     private final Map<TopicFilter, Integer> closes = new HashMap<>();
 
+    /** The suspects that wait for a retry. */
+    private final Set<TopicFilter> heldBack = new LinkedHashSet<>();
+
+    /** The suspects whose retry has ended a stable connection. Outlives the connection. */
+    private final Set<TopicFilter> fatal = new HashSet<>();
+
     private @Nullable Qos lowestQos;
     private boolean isolating;
 
@@ -44,8 +56,10 @@ final class FilterRequests {
         for (TopicFilter filter : filters) {
             if (held.contains(filter)) {
                 granted.add(filter);
-            } else if (closes.getOrDefault(filter, 0) >= CLOSES_FOR_REFUSAL) {
+            } else if (fatal.contains(filter)) {
                 refused.put(filter, "it closes the connection on receiving this subscription");
+            } else if (closes.getOrDefault(filter, 0) >= Disconnect.CLOSES_FOR_SUSPICION) {
+                heldBack.add(filter);
             } else {
                 due.add(filter);
             }
@@ -74,6 +88,7 @@ final class FilterRequests {
     boolean answered(TopicFilter filter, Suback suback) {
         unanswered.remove(filter);
         closes.remove(filter);
+        fatal.remove(filter);
         RemoteException refusal = suback.refusal();
         if (refusal != null) {
             refused.put(filter, String.valueOf(refusal.getMessage()));
@@ -81,11 +96,17 @@ final class FilterRequests {
         }
         granted.add(filter);
         lowestQos = lowestQos == null ? suback.grantedQos() : lowestQos.atMost(suback.grantedQos());
-        isolating &= !due.isEmpty() || !refused.isEmpty() || !unanswered.isEmpty();
+        isolating &= !due.isEmpty() || needsRetry() || !unanswered.isEmpty();
         return true;
     }
 
-    void retryRefused() {
+    boolean needsRetry() {
+        return !refused.isEmpty() || !heldBack.isEmpty();
+    }
+
+    void retry() {
+        due.addAll(heldBack);
+        heldBack.clear();
         due.addAll(refused.keySet());
         refused.clear();
     }
@@ -96,7 +117,12 @@ final class FilterRequests {
         boolean suspected = !unanswered.isEmpty() && reason.mayRefuseSubscription();
         isolating |= suspected;
         if (suspected && unanswered.size() == 1) {
-            closes.merge(unanswered.iterator().next(), 1, Integer::sum);
+            TopicFilter filter = unanswered.iterator().next();
+            boolean wasStable =
+                    Objects.requireNonNull(reason.disconnect()).lifetime().compareTo(STABLE_LIFETIME) >= 0;
+            if (closes.merge(filter, 1, Integer::sum) > Disconnect.CLOSES_FOR_SUSPICION && wasStable) {
+                fatal.add(filter);
+            }
         }
         clear();
     }
@@ -106,6 +132,7 @@ final class FilterRequests {
         due.clear();
         unanswered.clear();
         granted.clear();
+        heldBack.clear();
         refused.clear();
         lowestQos = null;
     }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -47,6 +48,9 @@ final class FilterSubscriber {
     private final GrantChecks checks;
     private final FilterRequests requests = new FilterRequests();
     private final BackOff refusals = BackOff.ofSubscription();
+    /** Outlives the connection, which on a bad link may never last until then. Null if no retry is pending. */
+    private @Nullable Long retryAtNanos;
+
     private long arrivalsAtDisconnect;
     private boolean shareGroupVerified;
 
@@ -208,16 +212,23 @@ final class FilterSubscriber {
         if (changed) {
             context.retained().subscriptionsChanged(round.connack().sessionPresent());
         }
-        Optional<String> refusal = refusal();
-        if (refusal.isEmpty()) {
+        if (!requests.needsRetry()) {
             refusals.reset();
+            retryAtNanos = null;
             allGranted(round, earlier);
             return;
         }
-        round.retry(refusal.get(), refusals.next(), () -> {
-            requests.retryRefused();
+        long now = context.runtime().loop().nanoTime();
+        if (retryAtNanos == null) {
+            retryAtNanos = now + refusals.next().toNanos();
+        }
+        Duration delay = Duration.ofNanos(Math.max(0, retryAtNanos - now));
+        Runnable retry = () -> {
+            retryAtNanos = null;
+            requests.retry();
             requestNext(round, earlier, false);
-        });
+        };
+        refusal().ifPresentOrElse(refusal -> round.retry(refusal, delay, retry), () -> round.schedule(delay, retry));
     }
 
     private void allGranted(Round round, EarlierFilters earlier) {

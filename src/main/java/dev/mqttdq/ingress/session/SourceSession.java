@@ -267,9 +267,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         endRound();
         String problem = Objects.requireNonNullElse(conflict, supervisor.describe(reason));
         publishState(false, false, phase.isDrained() ? null : problem);
-        if (context.dropWatch().disconnected()) {
-            connectNow();
-        }
+        context.dropWatch().disconnected(reason);
     }
 
     private void beginRound(SubscribingConnection connection, Connack connack) {

@@ -34,9 +34,6 @@ final class BrokerWatch implements ConnectionObserver {
 
     private static final int MAX_CLOSES = 2_048;
 
-    /** An attempt that has failed this recently belongs to the outage before a connection. */
-    private static final long OUTAGE_NANOS = Duration.ofMinutes(1).toNanos();
-
     private record Diagnosis(LinkWarning warning, long untilNanos) {}
 
     /** One connection or attempt. The {@link LoginLimit} reads the volatile fields under its own lock. */
@@ -44,7 +41,6 @@ final class BrokerWatch implements ConnectionObserver {
         final MqttConnection connection;
         final ConnectionSettings settings;
         private final long startedAt;
-        private boolean afterOutage;
         volatile @Nullable Long acceptedAtNanos;
         volatile @Nullable Disconnect end;
 
@@ -76,14 +72,12 @@ final class BrokerWatch implements ConnectionObserver {
 
     private final Set<MqttConnection> ignoringPings = new HashSet<>();
     private int unconfirmed;
-    private long attemptFailedAtNanos;
 
     BrokerWatch(BrokerSettings broker, Network.IoThread ioThread, RandomGenerator random) {
         key = broker.key();
         called = broker.called();
         nanoTime = ioThread::nanoTime;
         loginLimit = new LoginLimit(broker, connections.values(), ioThread, random);
-        attemptFailedAtNanos = nanoTime.getAsLong() - OUTAGE_NANOS;
     }
 
     ConnectThrottle throttle() {
@@ -112,7 +106,6 @@ final class BrokerWatch implements ConnectionObserver {
         Watched watched = of(connection);
         watched.acceptedAtNanos = nanoTime.getAsLong();
         throttle.opened(watched.settings.server());
-        watched.afterOutage = nanoTime.getAsLong() - attemptFailedAtNanos < OUTAGE_NANOS;
         if (!clientId.equals(watched.settings.clientId())) {
             substituteIds.put(connection, log(substituteIdWarning(watched.settings.clientId(), clientId)));
         }
@@ -121,9 +114,6 @@ final class BrokerWatch implements ConnectionObserver {
     @Override
     public synchronized void attemptFailed(MqttConnection connection, RemoteException reason, int sockets) {
         Watched watched = of(connection);
-        if (!closes.isEmpty()) {
-            attemptFailedAtNanos = nanoTime.getAsLong();
-        }
         throttle.failed(watched.settings.server(), reason, sockets, watched.startedAt, nanoTime.getAsLong());
     }
 
@@ -160,7 +150,7 @@ final class BrokerWatch implements ConnectionObserver {
         if (closes.size() == MAX_CLOSES) {
             closes.remove(0);
         }
-        closes.add(new CloseDiagnosis.Close(now, facts, watched.afterOutage, loginLimit.lost(watched, facts)));
+        closes.add(new CloseDiagnosis.Close(now, facts, loginLimit.lost(watched, facts)));
         diagnoses.values().removeIf(diagnosis -> now - diagnosis.untilNanos >= 0);
         LinkWarning warning = CloseDiagnosis.of(
                 watched.settings.broker(), closes, loginLimit.isImposed() && !loginLimit.isChecking());

@@ -7,7 +7,6 @@ import dev.mqttdq.mqtt.packet.ReasonCodes;
 import java.time.Duration;
 import java.util.List;
 import java.util.LongSummaryStatistics;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -28,14 +27,10 @@ final class CloseDiagnosis {
     /** A client with the same ID that reconnects at once also causes regular closes. */
     private static final Duration MIN_TIMER = Duration.ofMillis(3_500);
 
-    private static final long SIMULTANEOUS_NANOS = Duration.ofMillis(20).toNanos();
     private static final Pattern WITH_SITE_ID = Pattern.compile("dq-[0-9a-f]{8}-.*");
 
-    /**
-     * @param afterOutage whether the broker was unreachable shortly before this connection
-     * @param besideOwnConnect whether this service was opening another connection with the same credentials
-     */
-    record Close(long atNanos, Disconnect facts, boolean afterOutage, boolean besideOwnConnect) {}
+    /** @param besideOwnConnect whether this service was opening another connection with the same credentials */
+    record Close(long atNanos, Disconnect facts, boolean besideOwnConnect) {}
 
     private CloseDiagnosis() {}
 
@@ -52,7 +47,11 @@ final class CloseDiagnosis {
             String hint = WITH_SITE_ID.matcher(clientId).matches()
                     ? "; a disk image may have been cloned with its site-id file, so give this site its own node name"
                     : "";
-            return conflict("session taken over: ", clientId, hint);
+            return new LinkWarning(
+                    CONFLICT,
+                    "session taken over: another client uses the same client ID '" + Printable.of(clientId) + "'"
+                            + hint,
+                    "Give each site its own clientid_prefix");
         }
         List<Close> own = closes.stream()
                 .filter(close -> close.facts.clientId().equals(clientId))
@@ -72,50 +71,22 @@ final class CloseDiagnosis {
                     "Set " + broker.key() + ".clientid, so that all bridges subscribe in one session",
                     true);
         }
-        if (series.stream().allMatch(close -> close.facts.mayBeTakeover() && close.facts.hadNothingInFlight())) {
-            if (isTimer(series, Disconnect::idle)) {
-                return idleTimeout(broker, seconds(last.facts.idle()));
-            }
-            if (looksLikeTakeover(series) && !areOftenSimultaneous(recent, closes)) {
-                return conflict(
-                        "the connection was " + observed(recent)
-                                + ", with nothing in flight; unless the broker, a proxy or the link is failing, ",
-                        clientId,
-                        "");
-            }
+        if (series.stream().allMatch(close -> close.facts.mayBeTakeover() && close.facts.hadNothingInFlight())
+                && isIdleTimer(series)) {
+            return idleTimeout(broker, seconds(last.facts.idle()));
         }
         return recent.size() < CLOSES_FOR_REPORT
                 ? null
                 : new LinkWarning(
                         LinkWarning.FREQUENT_DISCONNECTS,
-                        "a connection to " + broker.called() + " was " + observed(recent),
+                        "the connection to " + broker.called() + " is unstable: it was " + observed(recent),
                         "Check the link, and the broker's log for the client ID '" + Printable.of(clientId) + "'");
     }
 
-    /** Unlike a competitor, a maximum connection age is regular. */
-    private static boolean looksLikeTakeover(List<Close> series) {
-        return series.stream()
-                        .allMatch(close -> close.facts.closer() == Disconnect.Closer.PEER
-                                && !close.afterOutage
-                                && !close.besideOwnConnect
-                                && close.facts.lifetime().compareTo(SHORT_LIVED) <= 0)
-                && !isTimer(series, Disconnect::lifetime);
-    }
-
-    /** A failing broker or proxy closes all connections at once. */
-    private static boolean areOftenSimultaneous(List<Close> own, List<Close> all) {
-        long simultaneous = own.stream()
-                .filter(close -> all.stream()
-                        .anyMatch(other ->
-                                Math.abs(other.atNanos - close.atNanos) <= SIMULTANEOUS_NANOS && !other.equals(close)))
-                .count();
-        return 4 * simultaneous > own.size();
-    }
-
     /** A timer is precise, unlike the jittered back-off of a client with the same ID. */
-    private static boolean isTimer(List<Close> series, Function<Disconnect, Duration> time) {
+    private static boolean isIdleTimer(List<Close> series) {
         LongSummaryStatistics millis = series.stream()
-                .mapToLong(close -> time.apply(close.facts).toMillis())
+                .mapToLong(close -> close.facts.idle().toMillis())
                 .summaryStatistics();
         return millis.getMin() >= MIN_TIMER.toMillis()
                 && millis.getMax() - millis.getMin() <= Math.max(300, millis.getMin() / 50);
@@ -137,19 +108,12 @@ final class CloseDiagnosis {
         return time.plusMillis(500).toSeconds();
     }
 
-    private static LinkWarning conflict(String evidence, String clientId, String hint) {
-        return new LinkWarning(
-                CONFLICT,
-                evidence + "another client uses the same client ID '" + Printable.of(clientId) + "'" + hint,
-                "Give each site its own clientid_prefix");
-    }
-
     private static LinkWarning idleTimeout(BrokerSettings broker, long seconds) {
         return new LinkWarning(
                 "idle_timeout",
                 "connections to %s are closed after %d s without traffic, probably by the idle timeout of a proxy, a firewall or the broker"
                         .formatted(broker.called(), seconds),
-                "Set keepalive_s below %d in %s and its bridges, or raise the timeout. If that does not help, check for another client with the same client ID"
+                "Set keepalive_s below %d in %s and its bridges, or raise the timeout. If that does not help, check the broker's log"
                         .formatted(seconds, broker.key()));
     }
 }

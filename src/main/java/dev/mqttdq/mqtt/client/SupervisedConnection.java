@@ -39,8 +39,9 @@ import org.slf4j.LoggerFactory;
  * Keeps a connection to a broker: a new {@link MqttConnection} for each attempt, and a back-off between
  * attempts. Late events of a discarded connection are ignored.
  *
- * <p>The back-off is reset only after a connection has proved itself: something was acknowledged on it
- * ({@link #proved}), or it lived for a minute. So a broker that accepts and closes is not retried in a tight loop.
+ * <p>An accepted connection is replaced after the shortest delay, unless the broker gave a reason of its own, such as a
+ * quota. The back-off begins after {@link BackOff#QUICK_RECONNECTS} in a row that neither got an acknowledgement
+ * ({@link #proved}) nor lived for a minute, so a broker that accepts and closes is not retried in a tight loop.
  * While a remote refuses all connections, a retry also waits for its turn at the {@link ConnectThrottle}.
  *
  * <p>Belongs to one {@link EventLoop}: all methods are to be called on it, and all listeners but one run there.
@@ -72,6 +73,9 @@ public final class SupervisedConnection {
     private static final Duration STABLE_AFTER = Duration.ofSeconds(10);
     /** Keeps users that disagree on the settings, during a reload, from reconnecting in a tight loop. */
     private static final Duration OWN_RECONNECT_DELAY = Duration.ofMillis(500);
+
+    /** About 4 s, because a quota needs time to refill. */
+    private static final int RATE_LIMIT_STEPS = 3;
 
     private static final Duration CHECK_POLL = Duration.ofMillis(100);
     private static final Duration CONFLICT_VISIBLE = Duration.ofMillis(1_200);
@@ -363,7 +367,7 @@ public final class SupervisedConnection {
         } else if (awaitsLocalBroker(which.settings, reason, wasConnected)) {
             delay = backOff.untilLocalBrokerPoll();
         } else {
-            delay = nextDelay(which.settings, wasConnected || reason.isFailedSessionCheck());
+            delay = nextDelay(which.settings, reason, wasConnected);
         }
         log.debug("{}: {}; next attempt in {} ms", which.settings.clientId(), reason.getMessage(), delay.toMillis());
         changes.disconnected(this, which.settings.server(), reason);
@@ -376,16 +380,12 @@ public final class SupervisedConnection {
     private void diagnose(@Nullable Disconnect facts) {
         boolean repeated = clientIdConflict() != null;
         diagnosis = facts == null || watch == null ? null : watch.diagnosis(facts.clientId());
-        // Without the broker's word the cause may be a proxy, so a working connection soon clears the suspicion.
-        conflictVisible = CONFLICT_VISIBLE;
-        if (facts != null && facts.code() == ReasonCodes.SESSION_TAKEN_OVER) {
-            conflictVisible = repeated && facts.lifetime().compareTo(CloseDiagnosis.SHORT_LIVED) <= 0
-                    ? facts.lifetime().multipliedBy(2).plus(CONFLICT_VISIBLE)
-                    : Duration.ZERO;
-        }
+        conflictVisible = repeated && facts != null && facts.lifetime().compareTo(CloseDiagnosis.SHORT_LIVED) <= 0
+                ? facts.lifetime().multipliedBy(2).plus(CONFLICT_VISIBLE)
+                : Duration.ZERO;
     }
 
-    /** For the status only; null unless another client appears to use the same client ID. */
+    /** For the status only; null unless the broker has reported that another client uses the same client ID. */
     public @Nullable String clientIdConflict() {
         return diagnosis == null
                         || !diagnosis.kind().equals(CloseDiagnosis.CONFLICT)
@@ -439,17 +439,24 @@ public final class SupervisedConnection {
         return longest == null ? backOff : backOff.upTo(longest);
     }
 
-    private Duration nextDelay(ConnectionSettings failed, boolean wasConnected) {
+    private Duration nextDelay(ConnectionSettings failed, RemoteException reason, boolean wasConnected) {
         BackOff delays = delays(failed);
-        if (wasConnected) {
+        if (wasConnected || reason.isFailedSessionCheck()) {
             // The broker is reachable, so the failed attempts of a past outage no longer count.
             failedAttempts = 0;
-            return delays.after(++unprovenConnections);
+            unprovenConnections =
+                    1 + Math.max(unprovenConnections, reason.isBrokerFault() ? BackOff.QUICK_RECONNECTS : 0);
+            int steps = Math.max(backOffSteps(), ReasonCodes.namesRateLimit(reason.code()) ? RATE_LIMIT_STEPS : 0);
+            return steps == 0 ? BackOff.RECONNECT : delays.after(steps);
         }
         rotation++;
         int servers = failed.servers().size();
         // The back-off grows only when every server has failed.
-        return delays.after(++failedAttempts % servers == 0 ? unprovenConnections + failedAttempts / servers : 1);
+        return delays.after(++failedAttempts % servers == 0 ? backOffSteps() + failedAttempts / servers : 1);
+    }
+
+    private int backOffSteps() {
+        return Math.max(0, unprovenConnections - BackOff.QUICK_RECONNECTS);
     }
 
     /** Whether an attempt is waiting for its outcome. */

@@ -392,7 +392,8 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
             }
             abort(cause.isTimeout());
             if (sessionCheck != null) {
-                listener.disconnected(RemoteException.sessionCheckFailed(String.valueOf(reason.getMessage())));
+                listener.disconnected(RemoteException.sessionCheckFailed(
+                        String.valueOf(reason.getMessage()), !sessionCheck.isFinished()));
             } else {
                 listener.disconnected(mayHaveStartedSession() ? reason.afterUnansweredConnect() : reason);
             }

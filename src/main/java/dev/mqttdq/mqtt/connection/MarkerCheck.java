@@ -29,7 +29,7 @@ final class MarkerCheck {
     private final EventExecutor thread;
     private final boolean v5;
     private final Consumer<@Nullable String> result;
-    private boolean needsEcho;
+    private boolean needsEcho = true;
     private boolean finished;
 
     /** @param result called once: null if the connection may be used, otherwise the problem */
@@ -51,13 +51,13 @@ final class MarkerCheck {
         if (expected == null || !sessionPresent) {
             set(marker.fresh());
         } else if (v5) {
-            // Some brokers report success for any filter. The fresh topic was never subscribed, so it reveals them.
-            unsubscribe(marker.fresh(), control -> {
-                if (control == NO_SUBSCRIPTION_EXISTED) {
-                    verifyByUnsubscribing(expected);
-                } else {
+            detectEchoNeed();
+            unsubscribe(SessionMarker.ofCheck(expected, marker.checks()), code -> {
+                if (needsEcho) {
                     // HiveMQ closes the connection on a publish to a $ topic, and VerneMQ drops it.
                     echo(SessionMarker.unreserved(expected), () -> verifyByEcho(expected));
+                } else {
+                    finish(code == 0 ? null : "the broker has replaced it");
                 }
             });
         } else {
@@ -70,9 +70,10 @@ final class MarkerCheck {
             subscribe(topic);
             return;
         }
-        // The SUBACK follows the UNSUBACK, so finding out whether this broker will need an echo takes no further round
-        // trip.
-        unsubscribe(topic, code -> needsEcho = code == 0);
+        detectEchoNeed();
+        for (int check = 0; check < SessionMarker.MAX_CHECKS; check++) {
+            subscribe(SessionMarker.ofCheck(topic, check), code -> {});
+        }
         subscribe(topic, code -> {
             if (needsEcho) {
                 subscribe(SessionMarker.unreserved(topic));
@@ -82,14 +83,16 @@ final class MarkerCheck {
         });
     }
 
-    private void verifyByUnsubscribing(String expected) {
-        unsubscribe(expected, code -> {
-            if (code == 0) {
-                subscribe(expected);
-            } else {
-                finish("the broker has replaced it");
-            }
-        });
+    /**
+     * Some brokers report success for any UNSUBSCRIBE. The fresh topic was never subscribed, so it reveals them. The
+     * next request can follow at once, because an echo is assumed until the response says otherwise.
+     */
+    private void detectEchoNeed() {
+        unsubscribe(marker.fresh(), code -> needsEcho = code != NO_SUBSCRIPTION_EXISTED);
+    }
+
+    boolean isFinished() {
+        return finished;
     }
 
     private void verifyByEcho(String expected) {

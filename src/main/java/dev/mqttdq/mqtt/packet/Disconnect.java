@@ -21,6 +21,9 @@ public record Disconnect(
         int ownPublishes,
         int foreignPublishes,
         @Nullable String subscribing) {
+    /** A request is suspected of closing connections once it was unanswered at so many closes. A bad link explains fewer. */
+    public static final int CLOSES_FOR_SUSPICION = 5;
+
     /** The peer may be the broker or anything in front of it. */
     public enum Closer {
         /** With a TCP FIN or a DISCONNECT. */

@@ -69,6 +69,11 @@ public final class ReasonCodes {
         return DEFECTS.contains(code);
     }
 
+    /** Whether a DISCONNECT with this code names a message rate, a quota or a connection rate. */
+    public static boolean namesRateLimit(int code) {
+        return code == 0x96 || code == 0x97 || code == 0x9f;
+    }
+
     /** Whether a DISCONNECT with this code may be about a message that was sent. */
     static boolean mayMeanAMessage(int code) {
         return !OF_THE_BROKER.contains(code);

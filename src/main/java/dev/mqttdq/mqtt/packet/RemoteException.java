@@ -38,6 +38,7 @@ public class RemoteException extends RuntimeException {
         OWN_RECONNECT,
         REAUTHENTICATION,
         SESSION_CHECK,
+        INTERRUPTED_SESSION_CHECK,
         NOT_LISTENING,
         CREDENTIALS_REFUSED,
         UNANSWERED_CONNECT
@@ -128,9 +129,17 @@ public class RemoteException extends RuntimeException {
         return new RemoteException(Reason.OTHER, 0, "reconnecting " + why, Kind.OWN_RECONNECT);
     }
 
-    /** The broker accepted the connection, but its {@code SessionMarker} could not be set or verified. */
-    public static RemoteException sessionCheckFailed(String why) {
-        return new RemoteException(Reason.OTHER, 0, "cannot verify the session: " + why, Kind.SESSION_CHECK);
+    /**
+     * The broker accepted the connection, but its {@code SessionMarker} could not be set or verified.
+     *
+     * @param interrupted whether the connection ended before the result, which says nothing about the session
+     */
+    public static RemoteException sessionCheckFailed(String why, boolean interrupted) {
+        return new RemoteException(
+                Reason.OTHER,
+                0,
+                "cannot verify the session: " + why,
+                interrupted ? Kind.INTERRUPTED_SESSION_CHECK : Kind.SESSION_CHECK);
     }
 
     /** This failure of an attempt whose CONNECT was sent but got no CONNACK. */
@@ -159,7 +168,11 @@ public class RemoteException extends RuntimeException {
 
     /** See {@link #sessionCheckFailed}. */
     public boolean isFailedSessionCheck() {
-        return kind == Kind.SESSION_CHECK;
+        return kind == Kind.SESSION_CHECK || isInterruptedSessionCheck();
+    }
+
+    public boolean isInterruptedSessionCheck() {
+        return kind == Kind.INTERRUPTED_SESSION_CHECK;
     }
 
     public Reason reason() {

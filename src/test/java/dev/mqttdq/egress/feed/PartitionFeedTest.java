@@ -129,6 +129,21 @@ class PartitionFeedTest {
     }
 
     @Test
+    void resumesWithOneMessageAgainAfterARejectionWithinABatch() {
+        append("a", "a", "a", "a");
+        take(1);
+        refuse("0a", SOON);
+        take(1);
+        publish("0a");
+        assertThat(take(1)).containsExactly("1a");
+
+        refuse("1a", SOON);
+
+        assertThat(take(1)).containsExactly("1a");
+        assertNothingToSend();
+    }
+
+    @Test
     void keepsATopicParkedWhileItsFirstMessageIsRepeatedlyRejected() {
         append("a", "a", "a");
         take(1);

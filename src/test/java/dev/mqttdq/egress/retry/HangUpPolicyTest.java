@@ -4,6 +4,7 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.egress.retry.HangUpPolicy.Suspicion;
 import dev.mqttdq.egress.retry.PublishFailure.Kind;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.message.MessageProperties;
@@ -21,7 +22,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HangUpPolicyTest {
     private static final long SECOND = 1_000_000_000;
@@ -34,13 +35,17 @@ class HangUpPolicyTest {
     private final HangUpPolicy policy = new HangUpPolicy("b", new BackOff(() -> 0), now);
     private final Map<String, HangUp> parked = new LinkedHashMap<>();
     private Duration timeout = ofMinutes(5);
+    private boolean keepsDeadLetters = true;
 
     private Kind hangUp(String topic, long offset, RemoteException cause) {
         OutboundPublish publish =
                 new OutboundPublish(topic, new byte[0], Qos.AT_LEAST_ONCE, false, MessageProperties.NONE);
         HangUpPolicy.Decision decision = policy.hungUp(
-                new HangUpPolicy.Attempt(offset, publish, parked.get(topic), cause, false), timeout, ++now);
-        policy.countParked(parked.put(topic, decision.hangUp()) == null ? 1 : 0);
+                new HangUpPolicy.Attempt(offset, publish, parked.get(topic), cause, false),
+                timeout,
+                keepsDeadLetters,
+                ++now);
+        policy.turns().countParked(parked.put(topic, decision.hangUp()) == null ? 1 : 0);
         return decision.kind();
     }
 
@@ -50,7 +55,7 @@ class HangUpPolicyTest {
 
     private @Nullable String retryAfter(int seconds, String sender) {
         now += seconds * SECOND;
-        return policy.nextRetry(sender, parked, now);
+        return policy.turns().nextRetry(sender, parked, now);
     }
 
     private void close(int ownPublishes, int lifetimeSeconds) {
@@ -68,8 +73,10 @@ class HangUpPolicyTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3})
-    void deadLettersExactlyWhenAllConditionsOfTheTimeoutHold(int topics) {
+    @CsvSource({"1, true", "2, true", "3, true", "1, false", "2, false", "3, false"})
+    void deadLettersExactlyWhenAllConditionsOfTheTimeoutHold(int topics, boolean keeps) {
+        keepsDeadLetters = keeps;
+        long wait = 0;
         Random random = new Random(topics);
         Map<String, Long> failingSince = new HashMap<>();
         Map<String, Long> offsets = new HashMap<>();
@@ -82,7 +89,7 @@ class HangUpPolicyTest {
             long offset = offsets.getOrDefault(topic, 0L);
             switch (random.nextInt(40)) {
                 case 0 -> {
-                    policy.recovered(now);
+                    policy.retryAccepted(new HangUp(0, 1, now, now, now, true, ""), 0, now);
                     failingSince.clear();
                 }
                 case 1 -> {
@@ -102,6 +109,7 @@ class HangUpPolicyTest {
                 case 5, 6, 7, 8 -> {
                     policy.accepted(now);
                     acceptedAt = now;
+                    wait = 0;
                 }
                 default -> {
                     close(1, 1);
@@ -110,10 +118,12 @@ class HangUpPolicyTest {
                     assertThat(dead)
                             .as("step %d", step)
                             .isEqualTo(now - since >= timeout.toNanos()
-                                    && acceptedAt > deadLetterAt
-                                    && (acceptedAt > since || parked.size() == 1));
+                                    && (keeps
+                                            ? now - deadLetterAt >= wait
+                                            : acceptedAt > deadLetterAt && (acceptedAt > since || parked.size() == 1)));
                     if (dead) {
                         deadLetters++;
+                        wait = Math.max(timeout.toNanos(), 2 * wait);
                         deadLetterAt = now;
                         offsets.put(topic, offset + 1);
                         failingSince.remove(topic);
@@ -134,15 +144,15 @@ class HangUpPolicyTest {
     }
 
     @Test
-    void attemptsDoNotCountWhileSeveralTopicsFailAndNothingIsAccepted() {
-        assertThat(List.of(hangUp("a"), hangUp("a"))).containsOnly(Kind.INTERRUPTED_ALONE);
-        long sentBefore = now;
-        assertThat(hangUp("b")).isEqualTo(Kind.INTERRUPTED);
-        policy.accepted(sentBefore);
-        assertThat(hangUp("a")).isEqualTo(Kind.INTERRUPTED);
+    void eachHangUpCountsAsAnAttempt() {
+        assertThat(List.of(hangUp("a"), hangUp("b"), hangUp("a"))).containsOnly(Kind.INTERRUPTED_ALONE);
+    }
 
-        policy.accepted(++now);
-        assertThat(List.of(hangUp("a"), hangUp("b"))).containsExactly(Kind.INTERRUPTED_ALONE, Kind.INTERRUPTED);
+    @Test
+    void theFifthCloseOrANamedDefectRaisesSuspicion() {
+        assertThat(policy.suspicion(4, closed, now)).isEqualTo(Suspicion.NONE);
+        assertThat(policy.suspicion(5, closed, now)).isEqualTo(Suspicion.SUSPECTED);
+        assertThat(policy.suspicion(1, RemoteException.disconnected(0x95), now)).isEqualTo(Suspicion.SUSPECTED);
     }
 
     @Test
@@ -154,7 +164,7 @@ class HangUpPolicyTest {
         assertThat(retryAfter(1, "one")).isNull();
         assertThat(retryAfter(0, "two")).isEqualTo("a");
 
-        policy.leave("one");
+        policy.turns().leave("one");
         assertThat(retryAfter(5, "two")).isEqualTo("a");
     }
 
@@ -169,30 +179,25 @@ class HangUpPolicyTest {
     }
 
     @Test
-    void aRecoveryReleasesAllTopicsAndPacesTheClosesOfTheNextMinute() {
+    void aRecoveryReleasesAllTopicsAndSuspectsNothingForAMinute() {
         List.of("a", "b", "b", "b").forEach(this::hangUp);
         policy.retryAccepted(parked.get("a"), 1, ++now);
         assertThat(retryAfter(0, "one")).as("another message was accepted").isNull();
 
         policy.retryAccepted(parked.remove("a"), 0, ++now);
         assertThat(retryAfter(0, "one")).isEqualTo("b");
-        close(0, 60);
-        assertThat(policy.pauseNanos(now)).isNegative();
-        close(1, 1);
-        assertThat(policy.pauseNanos(now)).isEqualTo(5 * SECOND);
-
-        now += 60 * SECOND;
-        close(1, 1);
-        assertThat(policy.pauseNanos(now)).isNegative();
+        assertThat(policy.suspicion(9, closed, now + 59 * SECOND)).isEqualTo(Suspicion.TRANSIENT);
+        assertThat(policy.suspicion(1, RemoteException.disconnected(0x95), now)).isEqualTo(Suspicion.SUSPECTED);
+        assertThat(policy.suspicion(9, closed, now + 60 * SECOND)).isEqualTo(Suspicion.SUSPECTED);
     }
 
     @Test
     void reconnectsSlowDownUntilSomethingIsAccepted() {
         IntStream.range(0, 2_000).forEach(topic -> hangUp("t" + topic));
-        assertThat(policy.reconnectDelay()).hasSeconds(5);
+        assertThat(policy.turns().reconnectDelay()).hasSeconds(5);
 
         policy.accepted(++now);
-        assertThat(policy.reconnectDelay()).hasMillis(250);
+        assertThat(policy.turns().reconnectDelay()).hasMillis(250);
     }
 
     @Test
@@ -206,16 +211,15 @@ class HangUpPolicyTest {
     }
 
     @Test
-    void formerPartitionsLoseOneMessagePerTimeoutWithoutAnyAcknowledgement() {
-        policy.setDrainsFormerPartitions(true);
-        List.of("a", "b").forEach(this::hangUp);
-        now += 300 * SECOND;
-        assertThat(hangUp("a")).isEqualTo(Kind.POISON);
-
-        now += 299 * SECOND;
-        assertThat(hangUp("b")).isNotEqualTo(Kind.POISON);
-        now += SECOND;
-        assertThat(hangUp("b")).isEqualTo(Kind.POISON);
+    void aRemoteThatRefusesEverythingForAWeekendCostsTenDeadLetters() {
+        int deadLetters = 0;
+        for (int minute = 0; minute < 60 * 60; minute++) {
+            now += 60 * SECOND;
+            long sentBefore = now;
+            deadLetters += hangUp("t" + minute % 2, deadLetters, closed) == Kind.POISON ? 1 : 0;
+            policy.accepted(sentBefore);
+        }
+        assertThat(deadLetters).isEqualTo(10);
     }
 
     @Test

@@ -131,7 +131,6 @@ class DeliveryTest {
 
         assertThat(queue.settled()).isEmpty();
         assertThat(second.number()).isEqualTo(2);
-        assertThat(second.wasInterruptedBefore()).isTrue();
         assertThat(feed.failures(second.message).attempts()).isEqualTo(1);
     }
 

@@ -25,7 +25,7 @@ class CloseDiagnosisTest {
         for (String seconds : lifetimes.split(" ", -1)) {
             Disconnect facts = new Disconnect(
                     clientId, closer, code, ofSeconds(Long.parseLong(seconds)), Duration.ZERO, 0, publishes, null);
-            closes.add(new CloseDiagnosis.Close(ofSeconds(20).toNanos() * closes.size(), facts, false, false));
+            closes.add(new CloseDiagnosis.Close(ofSeconds(20).toNanos() * closes.size(), facts, false));
         }
         return CloseDiagnosis.of(broker, closes, false);
     }
@@ -33,7 +33,8 @@ class CloseDiagnosisTest {
     @ParameterizedTest
     @CsvSource({
         "PEER, 0, 0, 2 4,",
-        "PEER, 0, 0, 2 4 3, client_id_conflict",
+        "PEER, 0, 0, 2 4 3,",
+        "PEER, 0, 0, 2 4 3 1 2, frequent_disconnects",
         "PEER, 0x8e, 1, 2, client_id_conflict",
         "PEER, 0, 1, 2 4 3,",
         "PEER, 0x8b, 0, 2 4 3,",
@@ -41,7 +42,7 @@ class CloseDiagnosisTest {
         "PEER_WITH_RESET, 0, 0, 2 4 3,",
         "THIS_SIDE, 0, 0, 2 4 3 2 2, frequent_disconnects"
     })
-    void aConflictNeedsItsCodeOrIrregularClosesWithNothingInFlight(
+    void aConflictNeedsItsReasonCode(
             Disconnect.Closer closer, int code, int publishes, String lifetimes, @Nullable String kind) {
         LinkWarning warning = diagnose("c", closer, code, publishes, lifetimes);
 
@@ -57,9 +58,9 @@ class CloseDiagnosisTest {
         assertThat(diagnose("plant-7-up-0", Disconnect.Closer.PEER, 0x8e, 0, "1")
                         .message())
                 .endsWith("'plant-7-up-0'");
-        assertThat(diagnose("dq-0a1b2c3d-up-0", Disconnect.Closer.PEER, 0, 0, "2 4 3")
+        assertThat(diagnose("dq-0a1b2c3d-up-0", Disconnect.Closer.PEER, 0, 0, "2 4 3 2 3")
                         .message())
-                .contains("closed 3 times in 5 minutes, after 2 to 4 s")
-                .doesNotContain("clone");
+                .contains("is unstable: it was closed 5 times in 5 minutes, after 2 to 4 s")
+                .doesNotContain("clone", "client ID");
     }
 }

@@ -9,6 +9,7 @@ import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.packet.RemoteException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
@@ -108,9 +109,8 @@ public final class BrokerDropWatch {
         return !resumed || !requests.isGranted(filter);
     }
 
-    /** Returns whether this watch may have caused the disconnect, which it then does not repeat. */
-    public boolean disconnected() {
-        return requests.disconnected();
+    public void disconnected(RemoteException reason) {
+        requests.disconnected(reason);
     }
 
     /** Call it once a second while connected. */

@@ -3,6 +3,8 @@ package dev.mqttdq.ingress.session.monitor;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.packet.Disconnect;
+import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -12,22 +14,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Subscribes to the {@code $SYS} filters of a {@link BrokerDropWatch}, one at a time. Some brokers deny a filter by
- * closing the connection, so a denied one is not requested again for an hour, and then only on a new connection.
- * Belongs to the session's loop.
+ * closing the connection, which only a reason code or repetition tells from a bad link. A denied filter is not
+ * requested again for an hour, and then only on a new connection. Belongs to the session's loop.
  */
 final class DropCounterRequests {
 
     private static final int SEND_RETAINED = 0;
     private static final long RETRY_NANOS = Duration.ofHours(1).toNanos();
 
-    /** A broker may send its SUBACK before it closes the connection. */
-    private static final long CLOSE_AFTER_DENIAL_NANOS = Duration.ofSeconds(1).toNanos();
-
     private final List<String> filters;
     private final EventLoop loop;
     private final Set<String> granted = new HashSet<>();
     private final Set<String> denied = new HashSet<>();
     private long deniedAtNanos;
+
+    /** The connections in a row that have ended with a request unanswered. */
+    private int closes;
+
     private @Nullable SubscribingConnection awaited;
 
     DropCounterRequests(List<String> filters, EventLoop loop) {
@@ -77,17 +80,13 @@ final class DropCounterRequests {
         deniedAtNanos = loop.nanoTime();
     }
 
-    /** Returns whether a request may have caused the disconnect. */
-    boolean disconnected() {
-        boolean suspected =
-                awaited != null || (!denied.isEmpty() && loop.nanoTime() - deniedAtNanos < CLOSE_AFTER_DENIAL_NANOS);
+    void disconnected(RemoteException reason) {
+        closes = awaited == null ? 0 : closes + 1;
         awaited = null;
-        if (suspected) {
-            filters.stream().filter(filter -> !granted.contains(filter)).forEach(denied::add);
-            // The next disconnect has another cause, however soon it follows.
-            deniedAtNanos = loop.nanoTime() - CLOSE_AFTER_DENIAL_NANOS;
+        boolean byBroker = closes > 0 && reason.mayRefuseSubscription() && reason.code() != 0;
+        if (byBroker || closes >= Disconnect.CLOSES_FOR_SUSPICION) {
+            filters.stream().filter(filter -> !granted.contains(filter)).forEach(this::deny);
         }
-        return suspected;
     }
 
     boolean isGranted(String filter) {

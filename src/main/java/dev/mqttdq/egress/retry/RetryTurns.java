@@ -1,0 +1,108 @@
+package dev.mqttdq.egress.retry;
+
+import dev.mqttdq.loop.BackOff;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Paces the retries of a bridge's parked topics. Each retry may close a connection that other topics use, so its
+ * senders take turns. Thread-safe; times are monotonic nanoseconds.
+ */
+public final class RetryTurns {
+
+    private static final long MIN_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
+    private static final long MAX_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /** The delays grow by these steps with each hang-up, while the remote accepts nothing. */
+    private static final long RETRY_STEP_NANOS = Duration.ofMillis(100).toNanos();
+
+    private static final long RECONNECT_STEP_NANOS = Duration.ofMillis(5).toNanos();
+
+    /** The senders that have a retry due, in the order of their turns. */
+    private final Set<Object> waiting = new LinkedHashSet<>();
+
+    private long nextTurnNanos;
+    private long releasedAtNanos;
+    private int hangUpsInARow;
+    private int parkedTopics;
+
+    RetryTurns(long now) {
+        nextTurnNanos = now;
+        releasedAtNanos = now;
+    }
+
+    /**
+     * Chooses what a sender retries now; null for nothing. A sender with a retry that is due keeps its place in the
+     * line until it gets its turn or calls {@link #leave}.
+     */
+    public synchronized <T> @Nullable T nextRetry(Object sender, Map<T, HangUp> parked, long now) {
+        if (now - nextTurnNanos < 0 && waiting.contains(sender)) {
+            return null;
+        }
+        T due = parked.entrySet().stream()
+                .filter(entry -> now - entry.getValue().retryAtNanos() >= 0
+                        || releasedAtNanos - entry.getValue().lastNanos() > 0)
+                .min(Map.Entry.comparingByValue(HangUp.RETRY_ORDER))
+                .map(Map.Entry::getKey)
+                .orElse(null);
+        if (due != null) {
+            waiting.add(sender);
+            if (now - nextTurnNanos < 0 || !waiting.iterator().next().equals(sender)) {
+                return null;
+            }
+            postpone(now);
+        }
+        leave(sender);
+        return due;
+    }
+
+    public synchronized void leave(Object sender) {
+        waiting.remove(sender);
+    }
+
+    /** Leaves the other topics some time before a retry may close the connection again. */
+    public synchronized void postpone(long now) {
+        nextTurnNanos =
+                now + Math.min(MAX_INTERVAL_NANOS, Math.max(MIN_INTERVAL_NANOS, hangUpsInARow * RETRY_STEP_NANOS));
+    }
+
+    /** A retry has left the connection open, so the next one may follow at once. */
+    synchronized void endTurn(long now) {
+        nextTurnNanos = now;
+    }
+
+    /** Ends the back-off of all parked topics. */
+    public synchronized void release(long now) {
+        releasedAtNanos = now;
+        nextTurnNanos = now;
+    }
+
+    synchronized void hungUp(boolean wasRetry, long now) {
+        hangUpsInARow++;
+        if (wasRetry) {
+            postpone(now);
+        }
+    }
+
+    synchronized void accepted() {
+        hangUpsInARow = 0;
+    }
+
+    /** Other topics wait for the connection, so this replaces its back-off after a hang-up. */
+    public synchronized Duration reconnectDelay() {
+        long shortest = BackOff.RECONNECT.toNanos() * (hangUpsInARow <= BackOff.QUICK_RECONNECTS ? 1 : 2);
+        return Duration.ofNanos(Math.min(MIN_INTERVAL_NANOS, Math.max(shortest, hangUpsInARow * RECONNECT_STEP_NANOS)));
+    }
+
+    /** The number of parked topics has changed by this much. */
+    public synchronized void countParked(int change) {
+        parkedTopics += change;
+    }
+
+    synchronized int parkedTopics() {
+        return parkedTopics;
+    }
+}

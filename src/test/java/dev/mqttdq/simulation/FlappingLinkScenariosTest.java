@@ -1,0 +1,162 @@
+package dev.mqttdq.simulation;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.ingress.session.monitor.BrokerDropWatch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A link with a round trip of 600 ms that is cut every 0.5 to 4 s, in virtual time. */
+@Tag("slow")
+@Tag("ci")
+class FlappingLinkScenariosTest {
+
+    private static final String UP = """
+            defaults = v2
+            bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }
+            """;
+    private static final String DOWN = """
+            defaults = v2
+            bridges.down { source = cloud, remote = local, filter_topic = "cmd/#", remote_topic = "${topic}" }
+            """;
+
+    private GatewaySite site;
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        site = new GatewaySite(directory);
+        site.uplink = new Link(site.scheduler, site.gateway, ofMillis(300));
+    }
+
+    @AfterEach
+    void close() {
+        site.close();
+    }
+
+    private void startAndFlap(int seed, String settings) throws IOException {
+        site.random.setSeed(seed);
+        site.start(settings);
+        site.run(ofSeconds(5));
+        site.uplink.onConnect = connection -> site.scheduler.after(
+                ofMillis(500 + site.random.nextInt(3_500)), seed % 2 == 0 ? connection::reset : connection::close);
+        site.uplink.cut();
+    }
+
+    /** The next connections end after these times, and the one after them lasts. */
+    private void cutAfter(List<Integer> millis) {
+        Iterator<Integer> lifetimes = millis.iterator();
+        site.uplink.onConnect = connection -> {
+            if (lifetimes.hasNext()) {
+                site.scheduler.after(ofMillis(lifetimes.next()), connection::reset);
+            }
+        };
+    }
+
+    private void publishLive(int count, int qos) {
+        for (int number = 0; number < count; number++) {
+            site.local.model.route(ModelBroker.Publication.of("data/live", Integer.toString(number), qos, false), null);
+            site.run(ofMillis(500));
+        }
+    }
+
+    private List<Integer> delivered() {
+        return site.cloud.values("data/live").stream()
+                .map(Integer::valueOf)
+                .distinct()
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+    void liveTrafficKeepsUp(int seed) throws IOException {
+        startAndFlap(seed, UP);
+        publishLive(240, 1);
+
+        assertThat(delivered()).hasSizeGreaterThan(220).isSorted();
+        assertThat(site.bridge("up").counts().drop()).isZero();
+    }
+
+    @Test
+    void idleConnectionsDoNotDelayARareMessage() throws IOException {
+        startAndFlap(1, UP);
+        for (int sent = 1; sent <= 5; sent++) {
+            site.run(ofMinutes(3));
+            publishLive(1, 1);
+            site.run(ofSeconds(10));
+            assertThat(site.bridge("up").counts().publish()).isEqualTo(sent);
+        }
+    }
+
+    @Test
+    void restoresLeaveMostOfTheLinkToNewMessages() throws IOException {
+        IntStream.range(0, 300).forEach(topic -> site.local.retain(1, "data/state/" + topic, "on"));
+        startAndFlap(2, UP + "bridges.up { restore_retained = true, max_inflight = 10 }");
+        publishLive(600, 1);
+
+        assertThat(site.bridge("up").counts().enqueue() - 600).as("copies").isBetween(600L, 1_200L);
+        assertThat(delivered()).hasSizeGreaterThan(540);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6})
+    void theStatusBlamesNeitherTheSubscriptionNorTheClientId(int seed) throws IOException {
+        startAndFlap(seed, DOWN);
+        for (int number = 0; number < 240; number++) {
+            site.cloud.publish("cmd/door", Integer.toString(number));
+            site.run(ofMillis(500));
+            assertThat(site.bridge("down").toString() + site.bridge("down").statusReason())
+                    .doesNotContain("refuse", "same client ID");
+        }
+
+        assertThat(site.bridge("down").sourceReport().warnings().toString()).contains("is unstable");
+        assertThat(site.local.values("cmd/door").stream().distinct()).hasSizeGreaterThan(220);
+    }
+
+    @Test
+    void aFilterThatCutsHaveHeldBackIsRequestedAlthoughNoConnectionLasts() throws IOException {
+        cutAfter(IntStream.range(0, 100)
+                .mapToObj(connection -> connection < 5 ? 800 : 3_000)
+                .toList());
+        site.start(DOWN);
+
+        site.runUntil(ofSeconds(20), () -> site.cloud.subscribeRequests.contains("cmd/#"));
+    }
+
+    @Test
+    void aCutBeforeTheSubackKeepsTheDropCounterOn() throws IOException {
+        cutAfter(List.of(1_400));
+        site.start(DOWN + "remotes.cloud.watch_drops = true");
+
+        site.runUntil(ofSeconds(10), () -> site.cloud.subscribeRequests.contains(BrokerDropWatch.TOPIC));
+    }
+
+    /** The cuts come before and after the broker has received the check. */
+    @ParameterizedTest
+    @CsvSource({"v5, 700", "v5, 1000", "v4, 700", "v4, 1000"})
+    void cutsDuringTheSessionCheckDuplicateNoQos2Message(String version, int lifetimeMillis) throws IOException {
+        site.start(UP + "bridges.up { remote_session = persistent, pool_size = 1, proto_ver = %s }".formatted(version));
+        site.run(ofSeconds(10));
+        publishLive(1, 2);
+        site.run(ofMillis(500));
+        cutAfter(Collections.nCopies(3, lifetimeMillis));
+        site.uplink.cut();
+
+        site.runUntil(ofSeconds(30), () -> site.bridge("up").counts().publish() == 1);
+        assertThat(site.cloud.values("data/live")).containsExactly("0");
+    }
+}
