@@ -4,7 +4,6 @@ import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.QueueNode;
-import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
@@ -12,7 +11,6 @@ import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Instances.Request;
-import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.QueuePage;
 import dev.mqttdq.response.Responses;
@@ -54,12 +52,9 @@ class QueueRouting extends OwnerRouting {
     private final MessageQueues queues;
     private final QueueListener listener;
     private final LocalNode node;
-    private final QueueRegistry registry;
 
-    QueueRouting(
-            Instances instances, MessageQueues queues, QueueListener listener, LocalNode node, QueueRegistry registry) {
+    QueueRouting(Instances instances, MessageQueues queues, QueueListener listener, LocalNode node) {
         super("queue");
-        this.registry = registry;
         this.instances = instances;
         this.queues = queues;
         this.listener = listener;
@@ -140,10 +135,7 @@ class QueueRouting extends OwnerRouting {
                         .filter(name -> instances.ownerOf(name) != Owner.THIS)
                         .toList(),
                 listener.entrance(request.getServerName().replaceAll("[\\[\\]]", "")),
-                registry.all().stream()
-                        .filter(queue -> queue.settings().sourceName().equals(BrokerSettings.LISTENER))
-                        .map(QueueNode::routeOf)
-                        .toList()));
+                instances.routedQueues()));
     }
 
     /** Whether the queue exists at its owner. Fails if the owner cannot say. */

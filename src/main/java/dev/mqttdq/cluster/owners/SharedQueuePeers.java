@@ -178,7 +178,7 @@ public final class SharedQueuePeers extends RemoteQueues {
     private CompletableFuture<Boolean> isRoutedByPeers(String name) {
         QueueDefinition queue = registry.find(name).orElse(null);
         CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
-        if (queue != null && queue.settings().sourceName().equals(BrokerSettings.LISTENER)) {
+        if (queue != null && isFedByListener(queue)) {
             for (Member peer : ownership.peers()) {
                 all = all.thenCombine(
                         stateOf(peer.address(), settings.get().timeout()),
@@ -188,9 +188,26 @@ public final class SharedQueuePeers extends RemoteQueues {
         return all;
     }
 
+    @Override
+    public List<String> routedQueues() {
+        return registry.all().stream()
+                .filter(SharedQueuePeers::isFedByListener)
+                .map(SharedQueuePeers::routeOf)
+                .toList();
+    }
+
+    private static boolean isFedByListener(QueueDefinition queue) {
+        return queue.settings().sourceName().equals(BrokerSettings.LISTENER);
+    }
+
+    /** Changes if a queue is renamed, or deleted and created again. */
+    private static String routeOf(QueueDefinition queue) {
+        return queue.name() + "/" + queue.id();
+    }
+
     /** An older release cannot tell, and must not keep queues from being created during an upgrade. */
     private static boolean routes(@Nullable QueueNode peer, QueueDefinition queue) {
-        return peer != null && (peer.routed() == null || peer.routed().contains(QueueNode.routeOf(queue)));
+        return peer != null && (peer.routed() == null || peer.routed().contains(routeOf(queue)));
     }
 
     @Override

@@ -1,7 +1,6 @@
 package dev.mqttdq.cluster.view;
 
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
-import dev.mqttdq.queues.registry.QueueDefinition;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param queues whether it has any
  * @param leaving the queues that another instance owns, but for which it still has messages
  * @param entrance the endpoint of its listener; null while that accepts no connections
- * @param routed the {@linkplain #routeOf routes} of the queues that its listener feeds; null from a release before 0.7.0
+ * @param routed identifies the shared queues that its listener feeds; null from a release before 0.7.0
  */
 public record QueueNode(
         String instance,
@@ -36,10 +35,5 @@ public record QueueNode(
 
     public QueueNode {
         leaving = List.copyOf(leaving);
-    }
-
-    /** Changes if a queue is renamed, or deleted and created again. */
-    public static String routeOf(QueueDefinition queue) {
-        return queue.name() + "/" + queue.id();
     }
 }

@@ -47,6 +47,11 @@ public interface Instances {
         return false;
     }
 
+    /** Identifies the queues of a shared registry to which this instance's listener routes, wherever they run. */
+    default List<String> routedQueues() {
+        return List.of();
+    }
+
     /** False from the start until the shared registry can be read for the first time. */
     default boolean hasLoadedQueues() {
         return true;
