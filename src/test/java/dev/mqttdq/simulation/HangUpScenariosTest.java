@@ -258,6 +258,16 @@ class HangUpScenariosTest {
         assertThat(site.connectionAttempts).isLessThan(12);
     }
 
+    @Test
+    void theAwsProfileConnectsAtMostOnceASecond() throws IOException {
+        start(1, 20, "remotes.cloud.profile = aws-iot-core");
+        hangUpFor(ofMinutes(1), "");
+        publish(20, 20, Duration.ZERO);
+        site.run(ofSeconds(10));
+
+        assertThat(site.connectionAttempts).isBetween(8, 12);
+    }
+
     private void closeOnLargeMessages() {
         site.cloud.model.policies.add(new BrokerPolicy() {
             @Override

@@ -108,6 +108,11 @@ public enum Profile {
         return this == AZURE_EVENT_GRID ? Duration.ofMillis(250) : Duration.ZERO;
     }
 
+    /** The shortest pause between two connections of one client ID. */
+    public Duration connectInterval() {
+        return this == AWS_IOT_CORE ? Duration.ofSeconds(1) : Duration.ZERO;
+    }
+
     /** The most unacknowledged bytes of a connection; a larger message is sent alone. */
     public long maxInflightBytes() {
         return this == AZURE_EVENT_GRID ? 64 << 10 : Long.MAX_VALUE;
@@ -124,10 +129,11 @@ public enum Profile {
 
     /**
      * The maximum retained messages per second over all connections; 0 for no limit. EMQX acknowledges those beyond
-     * 1,000 without retaining them. Half of that leaves room for bursts and other publishers.
+     * 1,000 without retaining them. Half of that leaves room for bursts and other publishers. For AWS it is the
+     * quota of a whole account.
      */
     public int maxRetainedRate() {
-        return this == EMQX ? 500 : 0;
+        return this == EMQX || this == AWS_IOT_CORE ? 500 : 0;
     }
 
     /** The minimum time between two retained messages of one topic. */

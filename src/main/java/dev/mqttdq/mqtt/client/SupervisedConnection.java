@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
@@ -134,6 +135,7 @@ public final class SupervisedConnection {
         this.settings = settings;
         this.backOff = backOff;
         this.role = role;
+        connectedSince = loop.nanoTime();
     }
 
     /** A session that only publishes. The settings are read before each attempt. */
@@ -175,9 +177,20 @@ public final class SupervisedConnection {
         loop.assertOnLoop();
         if (state == State.WAITING) {
             cancelTimers();
-            Duration longest = settings.get().broker().link().maxReconnectDelay();
-            timer = loop.schedule(longest != null && longest.compareTo(delay) < 0 ? longest : delay, this::connect);
+            BrokerSettings broker = settings.get().broker();
+            Duration longest = broker.link().maxReconnectDelay();
+            Duration wanted = longest != null && longest.compareTo(delay) < 0 ? longest : delay;
+            timer = loop.schedule(withinConnectRate(broker, wanted), this::connect);
         }
+    }
+
+    /** A provider may refuse a client ID that connects again too soon. */
+    private Duration withinConnectRate(BrokerSettings broker, Duration delay) {
+        Profile profile = broker.profile();
+        Duration earliest = profile == null
+                ? Duration.ZERO
+                : profile.connectInterval().minusNanos(loop.nanoTime() - connectedSince);
+        return earliest.compareTo(delay) > 0 ? earliest : delay;
     }
 
     /** Begins to connect; from now on there is a connection or an attempt at one, or a wait for the next. */
@@ -447,7 +460,7 @@ public final class SupervisedConnection {
             unprovenConnections =
                     1 + Math.max(unprovenConnections, reason.isBrokerFault() ? BackOff.QUICK_RECONNECTS : 0);
             int steps = Math.max(backOffSteps(), ReasonCodes.namesRateLimit(reason.code()) ? RATE_LIMIT_STEPS : 0);
-            return steps == 0 ? BackOff.RECONNECT : delays.after(steps);
+            return steps == 0 ? withinConnectRate(failed.broker(), BackOff.RECONNECT) : delays.after(steps);
         }
         rotation++;
         int servers = failed.servers().size();
