@@ -122,7 +122,10 @@ class HangUpsIT {
             bridge.awaitDrained();
 
             assertThat(bridge.counters().publish()).isEqualTo(MESSAGES);
-            assertThat(bridge.counters().drop(DropReason.HUNG_UP)).isOne();
+            // The last message is alone from its second attempt on, so its retries end before its timeout begins.
+            assertThat(bridge.counters()
+                            .drop(which.after == MESSAGES ? DropReason.RETRIES_EXHAUSTED : DropReason.HUNG_UP))
+                    .isOne();
             assertThat(bridge.deadLetters().messages())
                     .hasSize(1)
                     .first()
@@ -144,14 +147,17 @@ class HangUpsIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void keepsEveryMessageWhileTheRemoteAcceptsNone(boolean reportsQuota) {
+    void keepsEveryMessageUntilItsTimeoutWhileTheRemoteAcceptsNone(boolean reportsQuota) {
         peer.on(PUBLISH, reportsQuota ? Reaction.bytes(new byte[] {(byte) 0xe0, 2, (byte) 0x97, 0}) : Reaction.HANG_UP);
         try (RemoteSide bridge = RemoteSide.opened(
-                BridgeSettingsBuilder.to(peer.port()).maxPublishRetries(2).build(directory), InstantSource.system())) {
+                BridgeSettingsBuilder.to(peer.port())
+                        .maxPublishRetries(reportsQuota ? 2 : -1)
+                        .build(directory),
+                InstantSource.system())) {
             bridge.appendAll(ordinary(0, reportsQuota ? 1 : 3));
             bridge.start();
             peer.awaitReceived(CONNECT, reportsQuota ? 3 : 7);
-            bridge.awaitProblem(reportsQuota ? "quota exceeded" : "all are kept");
+            bridge.awaitProblem(reportsQuota ? "quota exceeded" : "the message is retried");
             peer.on(PUBLISH, Reaction.ANSWER);
 
             assertThat(bridge.awaitDrained().counters().drop()).isZero();

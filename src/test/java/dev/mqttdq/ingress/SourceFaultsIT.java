@@ -233,7 +233,7 @@ class SourceFaultsIT {
                                 .react(exchange));
         try (LocalSide side = source().setting("watchDrops", true).start(queue)) {
             side.awaitWarning("loss_unobservable");
-            assertThat(broker.received(CONNECT)).hasSize(byDisconnect ? 2 : 1);
+            assertThat(broker.received(CONNECT)).hasSize(byDisconnect ? 6 : 1);
             publish("t", "stored", 1);
             broker.awaitReceived(PUBACK, 1);
             assertThat(side.awaitSubscribed().state().problemOrWarning()).isNull();
@@ -334,10 +334,10 @@ class SourceFaultsIT {
     }
 
     @Test
-    void pointsToTheBrokersLogAfterClosesWithoutAReason() {
+    void reportsAnUnstableConnectionAfterClosesWithoutAReason() {
         broker.sessionPresent(true).on(SUBSCRIBE, Reaction.ANSWER_THEN_HANG_UP);
         try (LocalSide side = source().start(queue)) {
-            assertThat(side.awaitWarning("frequent_disconnects").advice()).contains("'local-b'");
+            side.awaitProblem("is unstable: it was closed");
         }
     }
 
