@@ -95,7 +95,7 @@ final class VerifyCommand implements Callable<Integer> {
     private void print(Verification result) {
         String outcome = switch (result.outcome()) {
             case VERIFIED -> "Verified";
-            case ACKNOWLEDGED_NOT_VERIFIED -> "Acknowledged, not verified";
+            case ACKNOWLEDGED_NOT_VERIFIED -> firstHop ? "Not verified" : "Acknowledged, not verified";
             case FAILED -> "Failed";
         };
         if (firstHop) {

@@ -7,6 +7,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.cluster.view.ClusterView;
 import dev.mqttdq.cluster.view.ClusterViews;
+import dev.mqttdq.config.settings.BridgeSettings;
 import java.nio.charset.StandardCharsets;
 
 /** The bridge's own account of a probe's messages. It explains a failure, and is the only evidence without a subscriber. */
@@ -43,7 +44,7 @@ final class BridgeProgress {
     }
 
     /** Why the messages are not acknowledged. */
-    String obstacle() {
+    String obstacle(BridgeSettings settings) {
         BridgeSnapshot now = snapshot(cluster.current());
         if (now.losses().deadLetters() > before.losses().deadLetters()) {
             return "The bridge dead-lettered a message: " + now.losses().lastDeadLetter();
@@ -56,7 +57,8 @@ final class BridgeProgress {
             return "The bridge has not delivered the messages yet; its backlog is " + backlog
                     + ". Retry with a longer timeout";
         }
-        return "The messages did not reach the bridge. Check that the source broker's ACL allows publishing and reading the topic";
+        return "The messages did not reach the bridge. Check that the source broker's ACL allows publishing and reading the topic"
+                + (FirstHopProbe.consumesBrokerQueue(settings) ? ". " + FirstHopProbe.QUEUE_ADVICE : "");
     }
 
     private BridgeSnapshot snapshot(ClusterView view) {

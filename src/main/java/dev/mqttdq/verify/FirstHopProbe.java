@@ -1,10 +1,12 @@
 package dev.mqttdq.verify;
 
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MqttConnection;
@@ -45,6 +47,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class FirstHopProbe {
 
+    static final String QUEUE_ADVICE = "With EMQX, a $queue/ filter loses messages without mq.enable = true,"
+            + " mq.auto_create.lastvalue = false and mq.auto_create.regular = {}";
+
     /** QoS 0 messages share the queue of the others, so a few show whether the broker keeps them at all. */
     private static final int MAX_QOS0_COUNT = 100;
 
@@ -64,6 +69,7 @@ final class FirstHopProbe {
     private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
     private static final int SEND_NO_RETAINED = 2;
 
+    private final BridgeSettings bridge;
     private final BrokerSettings source;
     private final Verifier.Request request;
     private final Network network;
@@ -75,8 +81,9 @@ final class FirstHopProbe {
     private boolean hasSession;
     private int published;
 
-    FirstHopProbe(BrokerSettings source, Verifier.Request request, Network network, Deadline deadline) {
-        this.source = source;
+    FirstHopProbe(BridgeSettings bridge, Verifier.Request request, Network network, Deadline deadline) {
+        this.bridge = bridge;
+        source = bridge.source();
         this.request = request;
         this.network = network;
         this.deadline = deadline;
@@ -96,13 +103,20 @@ final class FirstHopProbe {
         } finally {
             endSession();
         }
+        Outcome outcome = problems.isEmpty() ? Outcome.VERIFIED : Outcome.FAILED;
+        if (consumesBrokerQueue(bridge)) {
+            outcome = problems.isEmpty() ? Outcome.ACKNOWLEDGED_NOT_VERIFIED : Outcome.FAILED;
+            problems.add(
+                    "The broker queue in filter_topic was not tested, because a second consumer would take the bridge's messages. "
+                            + QUEUE_ADVICE);
+        }
         int sent = results.stream().mapToInt(Kept::sent).sum();
         int kept = results.stream().mapToInt(Kept::kept).sum();
         return new Verification(
                 request.bridge(),
                 topic,
                 topic,
-                problems.isEmpty() ? Outcome.VERIFIED : Outcome.FAILED,
+                outcome,
                 problems.isEmpty() ? null : String.join(". ", problems),
                 sent,
                 kept,
@@ -111,6 +125,10 @@ final class FirstHopProbe {
                 null,
                 null,
                 List.copyOf(results));
+    }
+
+    static boolean consumesBrokerQueue(BridgeSettings bridge) {
+        return bridge.filterTopic().all().stream().map(TopicFilter::value).anyMatch(TopicFilter::isBrokerQueue);
     }
 
     private void checkSettings() throws IOException {

@@ -104,7 +104,7 @@ final class Probe {
         return publish()
                 .orElseGet(() -> waitFor(() -> progress.isAcknowledged(sent), deadline)
                         ? unverified(why)
-                        : failed(progress.obstacle()));
+                        : failed(progress.obstacle(bridge)));
     }
 
     /** Returns a result only if publishing fails. */
@@ -134,7 +134,7 @@ final class Probe {
     private Verification observe(ProbeConnection observer) {
         // With receipts, the messages have not arrived before the receiver has confirmed them.
         if (!waitFor(() -> (isComplete() && !bridge.batch().receipts()) || progress.isAcknowledged(sent), deadline)) {
-            return failed(progress.obstacle());
+            return failed(progress.obstacle(bridge));
         }
         return waitFor(this::isComplete, grace()) ? verified() : diagnose(observer);
     }

@@ -74,7 +74,7 @@ final class ProbeVerifier implements Verifier {
                             .formatted(bridge.name()));
         }
         if (request.firstHop()) {
-            return exclusively(bridge, () -> new FirstHopProbe(bridge.source(), request, network, deadline).run());
+            return exclusively(bridge, () -> new FirstHopProbe(bridge, request, network, deadline).run());
         }
         Route route = routes.stream()
                 .filter(one -> one.bridge().equals(bridge.name()) && one.excludedBy() == null && one.deliverable())

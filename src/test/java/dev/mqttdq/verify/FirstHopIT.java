@@ -130,6 +130,19 @@ class FirstHopIT {
         }
     }
 
+    @Test
+    void saysThatItHasNotTestedAQueueOfTheBroker() {
+        try (Mosquitto local =
+                Mosquitto.builder().lines("queue_qos0_messages true").build()) {
+            local.start();
+            try (ServiceProcess service =
+                    start(builder(local.port(), "bridges.to-cloud.filter_topic = \"$queue/q/a/#\""))) {
+                assertThat(verify(service, "mqtt-dq/verify", ExitCode.REMAINS))
+                        .contains("Not verified", "was not tested", "mq.auto_create.lastvalue = false");
+            }
+        }
+    }
+
     private Process startBroker(Path file, int port) throws IOException {
         Process broker = new ProcessBuilder(Programs.require("mosquitto").toString(), "-c", file.toString())
                 .redirectErrorStream(true)
