@@ -18,6 +18,7 @@ public final class LinkShare implements AutoCloseable {
     private RemoteLink.Allowance allowance = RemoteLink.Allowance.UNLIMITED;
     private boolean wantsWindow;
     private long inflightBytes;
+    private int retainedInflight;
 
     /** Follows the allowance at the pace of this connection's own acknowledgements, so that growth does not come as one burst. */
     private long pacedWindow = WindowController.INITIAL_BYTES;
@@ -82,9 +83,23 @@ public final class LinkShare implements AutoCloseable {
                 || inflightBytes < Math.min(pacedWindow, allowance.windowBytes());
     }
 
-    /** Whether {@code max_bytes_per_second} allows another message. */
+    /** Whether {@code max_bytes_per_second} and the retained messages in flight allow another message. */
     public boolean hasCredit() {
-        return batchBytes < allowance.creditBytes();
+        return batchBytes < allowance.creditBytes() && !awaitsRetainedConfirmation();
+    }
+
+    /** A connection without any in flight may send one, so that a dead connection cannot stop it. */
+    public boolean awaitsRetainedConfirmation() {
+        return retainedInflight > 0 && link.retainedInflight.get() >= link.maxRetainedInflight;
+    }
+
+    /** The number of this connection's unconfirmed retained messages has changed by this much. */
+    public void countRetained(int change) {
+        // A late response can follow the close.
+        if (link.maxRetainedInflight > 0 && retainedInflight + change >= 0) {
+            retainedInflight += change;
+            link.retainedInflight.addAndGet(change);
+        }
     }
 
     public Sent send(long bytes, Qos qos, long now) {
@@ -128,6 +143,7 @@ public final class LinkShare implements AutoCloseable {
 
     @Override
     public void close() {
+        countRetained(-retainedInflight);
         link.remove(member);
     }
 

@@ -3,6 +3,7 @@ package dev.mqttdq.egress.flow;
 import dev.mqttdq.loop.RateLimit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -19,6 +20,7 @@ final class RemoteLink {
     private static final double MAX_WEIGHT_RATIO = 64;
 
     private static final double BURST_SECONDS = 0.05;
+    private static final double RETAINED_INFLIGHT_SECONDS = 0.7;
 
     /** A batch should take at most this long on the link, but compresses poorly if it is small. */
     private static final double BATCH_SECONDS = 2;
@@ -61,6 +63,11 @@ final class RemoteLink {
 
     private final long maxBytesPerSecond;
     final RateLimit retainedRate;
+
+    /** Retained messages in flight can arrive together after a stall, on top of the rate. 0 for no limit. */
+    final int maxRetainedInflight;
+
+    final AtomicInteger retainedInflight = new AtomicInteger();
     private final List<Member> members = new ArrayList<>();
     private final WindowController controller = new WindowController();
     private long delivered;
@@ -70,6 +77,7 @@ final class RemoteLink {
     /** Both rates are 0 for no cap. */
     RemoteLink(long maxBytesPerSecond, int maxRetainedPerSecond) {
         retainedRate = new RateLimit(maxRetainedPerSecond);
+        maxRetainedInflight = (int) Math.ceil(RETAINED_INFLIGHT_SECONDS * maxRetainedPerSecond);
         this.maxBytesPerSecond = maxBytesPerSecond;
     }
 

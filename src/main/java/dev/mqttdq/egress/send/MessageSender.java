@@ -171,7 +171,10 @@ public final class MessageSender extends Sender<Delivery> {
 
     /** Whether sending cannot continue before the written QoS 0 messages are settled. */
     private boolean isBlockedByQos0(ConnectorState state) {
-        return !state.isPublishing() || isRestricted() || feeds.any(PartitionFeed::awaitsSettlement);
+        return !state.isPublishing()
+                || isRestricted()
+                || link.awaitsRetainedConfirmation()
+                || feeds.any(PartitionFeed::awaitsSettlement);
     }
 
     private void fillWindow(PublishingConnection connection) {

@@ -45,6 +45,9 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         this.publish = publish;
         this.number = number;
         sender.window.add(publish);
+        if (publish.retain()) {
+            sender.link.countRetained(1);
+        }
         sent = sender.link.send(publish.packetSize(), publish.qos(), sender.now());
     }
 
@@ -111,6 +114,9 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         if (state == State.IN_FLIGHT && observer != null) {
             state = State.COMPLETED;
             sender.window.remove(publish, writtenQos0);
+            if (publish.retain()) {
+                sender.link.countRetained(-1);
+            }
             leaveLink(Sender.isResponse(failure));
             sender.completed(this, failure);
             observer.accept(this, failure);
