@@ -313,6 +313,26 @@ groups:
           description: Find the source of the connections, or add an instance.
           runbook: docs/operations/alerts.md#mqttdqlistenerfull
 
+      - alert: MqttDqListenerRefusesPublishes
+        expr: sum without (reason) (increase(mqtt_dq_listener_refused_publishes_total[5m])) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The listener of {{ $labels.instance }} keeps refusing published messages
+          description: The status and the log name the client, the topic and the remedy.
+          runbook: docs/operations/alerts.md#mqttdqlistenerrefusespublishes
+
+      - alert: MqttDqOrphanedQueue
+        expr: mqtt_dq_orphaned_queues > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Instance {{ $labels.instance }} has the queue of a removed bridge
+          description: Run the status command to count its messages. To deliver them, restore the bridge or name it in renamed_from.
+          runbook: docs/operations/alerts.md#mqttdqorphanedqueue
+
       - alert: MqttDqEngineUnavailable
         expr: mqtt_dq_engine_available == 0
         for: 1m

@@ -296,6 +296,7 @@ class HandwrittenConfigurationTest {
                 "fleet { source = local, topic = \"sites/#\" } | must have '+' for the site's name",
                 "fleet.source = r, remotes.r { server = h, clientid = x } | needs a connection of its own",
                 "notify { at = [r], state_topic = s }, remotes.r { server = h, clientid = x } | needs a second connection",
+                "notify { state_topic = s, state_remote = absent } | must be a name in remotes",
                 "notify { topic = s, state_topic = s/report } | must differ from notify.topic",
                 "notify.state_topic = \"s/+\" | without the wildcards"
             })

@@ -70,7 +70,7 @@ class SourcesConfigurationTest {
             bridges.up { source = cloud, remote = listener }        | declare a message queue
             queues.declare.q { topic_filter = q, source = clod }    | or a name in remotes
             queues.auto_create.regular.source = clod                | or a name in remotes
-            remotes.cloud.clientid = a, queues.declare.q { topic_filter = q, source = cloud } | a connection of its own
+            remotes.cloud.clientid = a, queues.declare.q { topic_filter = q, source = cloud } | to a local broker with an inbound bridge
             """)
     void refusesWhatCannotWork(String more, String cause) {
         assertThatThrownBy(() -> load(DIRECT + more)).hasMessageContaining(cause);

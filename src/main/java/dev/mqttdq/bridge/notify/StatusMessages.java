@@ -10,6 +10,7 @@ import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.value.Profile;
+import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.Labelled;
@@ -170,6 +171,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         private List<String> lastStates = List.of();
         private @Nullable String lastProblem;
         private long publishedAt;
+        private boolean uplinkConnected;
 
         Sender(Configuration configuration) {
             this.configuration = configuration;
@@ -199,12 +201,29 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
                 lastStates = states;
                 lastProblem = problem;
                 publishedAt = loop.nanoTime();
-                byte[] message = online(now);
-                recipients.stream()
-                        .filter(recipient -> recipient.channel == Channel.STATUS)
-                        .forEach(recipient -> recipient.send(message));
+                send(Channel.STATUS, online(now));
+            }
+            if (uplinkConnected != isUplinkConnected(now)) {
+                uplinkConnected = !uplinkConnected;
+                send(Channel.STATE, state(uplinkConnected));
             }
             loop.schedule(POLL_INTERVAL, this::poll);
+        }
+
+        private void send(Channel channel, byte[] message) {
+            recipients.stream()
+                    .filter(recipient -> recipient.channel == channel)
+                    .forEach(recipient -> recipient.send(message));
+        }
+
+        /** Always true without {@code notify.state_remote}. */
+        private boolean isUplinkConnected(List<BridgeSnapshot> now) {
+            String remote = configuration.notifying().stateRemote();
+            return remote == null
+                    || now.stream()
+                            .anyMatch(bridge -> (remote.equals(bridge.source()) && bridge.localConnected())
+                                    || (remote.equals(bridge.remote())
+                                            && bridge.connectors().stream().anyMatch(ConnectorSnapshot::connected)));
         }
 
         private byte[] online(List<BridgeSnapshot> now) {
@@ -353,7 +372,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         public void connected(PublishingConnection accepted, Connack connack) {
             connection = accepted;
             awaitingSince = null;
-            send(channel == Channel.STATUS ? sender.online(bridges.bridges()) : sender.state(true));
+            send(channel == Channel.STATUS ? sender.online(bridges.bridges()) : sender.state(sender.uplinkConnected));
         }
 
         @Override

@@ -56,6 +56,30 @@ final class ConnectionConverter {
         bidirectional = rules.stream().anyMatch(rule -> rules.stream().anyMatch(rule::loopsWith));
     }
 
+    /** The {@code notify} section for {@code notification_topic}, if a client may publish there. Call it before {@link #convert}. */
+    Optional<HoconSection> convertNotifications() {
+        boolean enabled = !rules.isEmpty()
+                && connection.last("notifications").map(Directive::isTrue).orElse(true);
+        return connection
+                .last("notification_topic")
+                .filter(option -> enabled && option.value().matches("[^$+#]+"))
+                .map(option -> {
+                    used.addAll(List.of("notifications", "notification_topic"));
+                    HoconSection notify = new HoconSection("notify");
+                    notify.put("at", List.of("local"));
+                    notify.put("state_topic", option.value());
+                    notify.put("state_remote", name);
+                    notify.comment("A JSON status is published on mqtt-dq/<node name> too.");
+                    if (use("notifications_local_only")
+                            .filter(Directive::isTrue)
+                            .isEmpty()) {
+                        notify.comment(option.describe(
+                                "only published locally; for a remote without clientid, add its name to notify.at"));
+                    }
+                    return notify;
+                });
+    }
+
     List<HoconSection> convert() {
         convertAddress();
         copyText("remote_username", "username");
@@ -82,6 +106,13 @@ final class ConnectionConverter {
                             (mapping.outgoing() ? "-out" : "-in") + (number == 1 ? "" : "-" + number), mapping, group));
                 });
         boolean exactId = convertClientId(counts.getOrDefault(false, 0));
+        if (exactId) {
+            // The one connection has only the remote's settings.
+            remote.remove("clientid_prefix");
+            sections.stream()
+                    .filter(section -> section.has("remote", name))
+                    .forEach(bridge -> bridge.remove("proto_ver", "clientid_prefix", "keepalive_s"));
+        }
         connection.options().stream().flatMap(SurprisingLines::warningsOf).forEach(remote::comment);
         UnstatedDifferences.of(connection, global, rules, exactId).forEach(remote::comment);
         if (bidirectional && !exactId) {
@@ -143,7 +174,7 @@ final class ConnectionConverter {
         List<String> addresses =
                 directive.words().stream().map(ConnectionConverter::server).toList();
         remote.put("server", addresses.get(0));
-        if (addresses.size() > 1) {
+        if (addresses.size() > 1 && (rules.isEmpty() || rules.stream().anyMatch(TopicRule::outgoing))) {
             remote.put("fallback_servers", addresses.subList(1, addresses.size()));
             use("round_robin")
                     .filter(Directive::isTrue)
@@ -157,9 +188,9 @@ final class ConnectionConverter {
                                         directive.describe("the first address is checked every " + PRIMARY_RETRY_SECONDS
                                                 + " s while another is in use, with a client ID that ends in -probe"));
                             });
-            if (rules.stream().anyMatch(rule -> !rule.outgoing())) {
-                remote.comment(directive.describe("WARNING: only the first address is used for incoming topics"));
-            }
+        }
+        if (addresses.size() > 1 && rules.stream().anyMatch(rule -> !rule.outgoing())) {
+            remote.comment(directive.describe("WARNING: only the first address is used for incoming topics"));
         }
     }
 
@@ -200,7 +231,6 @@ final class ConnectionConverter {
     private void convertSubscription(int qos) {
         remote.put("clientid_prefix", clientId + "-");
         remote.put("subscribe_qos", qos);
-        remote.put("retain_handling", 1);
         // Without an explicit version, MQTT 5 is tried first: like mosquitto's private bridge protocol, it keeps retain
         // flags.
         use("bridge_protocol_version")
@@ -213,7 +243,9 @@ final class ConnectionConverter {
                                     : "subscribing with MQTT 3.1.1 loses retain flags; prefer v5"));
                 });
         convertKeepalive(remote);
-        use("bridge_receive_maximum").ifPresent(option -> remote.put("receive_maximum", option.number(0)));
+        if (!remote.has("proto_ver", "v4")) {
+            use("bridge_receive_maximum").ifPresent(option -> remote.put("receive_maximum", option.number(0)));
+        }
         use("bridge_session_expiry_interval").ifPresent(option -> remote.put("session_expiry_s", option.number(0)));
         use("cleansession").filter(Directive::isTrue).ifPresent(option -> remote.put("session_expiry_s", 0));
     }
@@ -317,7 +349,7 @@ final class ConnectionConverter {
             case "cleansession", "local_cleansession" -> "outgoing messages are always queued on disk";
             case "local_clientid" -> "replaced by local.clientid_prefix and the bridge name";
             case "notifications", "notifications_local_only", "notification_topic" ->
-                "see notify.at, and notify.state_topic for a retained 1 or 0";
+                "notify.state_topic with notify.state_remote publishes a retained 1 or 0 for one remote, outside $SYS";
             case "start_type", "idle_timeout", "threshold" -> "bridges are always connected";
             case "restart_timeout" -> "reconnects use a backoff of 1 to 60 s";
             case "try_private", "bridge_attempt_unsubscribe", "bridge_reload_type" -> "not needed";

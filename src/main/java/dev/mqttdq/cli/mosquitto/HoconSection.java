@@ -27,6 +27,14 @@ final class HoconSection {
         settings.put(key, value);
     }
 
+    void remove(String... keys) {
+        List.of(keys).forEach(settings::remove);
+    }
+
+    boolean has(String key, Object value) {
+        return value.equals(settings.get(key));
+    }
+
     void comment(String text) {
         comments.add(text);
     }

@@ -29,14 +29,18 @@ public final class MosquittoImport {
         }
         List<HoconSection> sections = new ArrayList<>(List.of(local(config)));
         Set<String> names = new HashSet<>(Set.of("local"));
+        Optional<HoconSection> notify = Optional.empty();
         for (Section connection : config.connections()) {
             String base = String.join("-", connection.header().words()).replaceAll("[^A-Za-z0-9_-]|^$", "-");
             String name = base;
             for (int number = 2; !names.add(name); number++) {
                 name = base + "-" + number;
             }
-            sections.addAll(new ConnectionConverter(connection, config.global(), name).convert());
+            ConnectionConverter converter = new ConnectionConverter(connection, config.global(), name);
+            notify = notify.or(converter::convertNotifications);
+            sections.addAll(converter.convert());
         }
+        notify.ifPresent(sections::add);
         return sections.stream().map(HoconSection::toString).collect(Collectors.joining("\n", "defaults = v2\n\n", ""));
     }
 

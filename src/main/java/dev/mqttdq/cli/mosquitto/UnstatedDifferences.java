@@ -23,10 +23,11 @@ final class UnstatedDifferences {
             remarks.add(
                     "The client IDs differ from mosquitto's. Check the remote's ACL, and end the old session there.");
         }
-        if (connection.last("notifications").isEmpty()) {
+        if (connection.last("notifications").isEmpty()
+                && connection.last("notification_topic").isEmpty()) {
             remarks.add(
                     "mosquitto publishes the connection state to $SYS/broker/connection/<client ID>/state by default."
-                            + " See notify.at and notify.state_topic.");
+                            + " See notify.state_topic and notify.state_remote.");
         }
         return remarks;
     }

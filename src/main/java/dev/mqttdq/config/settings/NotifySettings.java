@@ -1,5 +1,6 @@
 package dev.mqttdq.config.settings;
 
+import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.config.value.SitePlaceholders;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.Pattern;
@@ -19,6 +20,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param stateTopic Topic of a retained message that says only whether this instance is connected, like mosquitto's {@code
  *     notification_topic}; <code>${node}</code> is replaced. It takes one more connection to each broker. Unset disables it.
  * @param statePayload Payloads on {@code state_topic}: {@code digits} for 1 and 0, or {@code words} for online and offline.
+ * @param stateRemote A remote that {@code state_topic} follows: the state is offline while no bridge is connected to it.
  */
 public record NotifySettings(
         @DefaultValue("mqtt-dq/${node}")
@@ -33,13 +35,14 @@ public record NotifySettings(
         @Pattern(regexp = "[^+#]*", message = "must be a topic, without the wildcards '+' and '#'") @Nullable
         String stateTopic,
 
-        @DefaultValue("digits") StatePayload statePayload) {
+        @DefaultValue("digits") StatePayload statePayload,
+        @Quiet @Nullable String stateRemote) {
 
     /** Appended to the status topic for the copy of the last report. */
     public static final String REPORT_SUFFIX = "/report";
 
-    public static final NotifySettings NOBODY =
-            new NotifySettings("mqtt-dq/${node}", List.of(), Duration.ofMinutes(1), false, null, StatePayload.DIGITS);
+    public static final NotifySettings NOBODY = new NotifySettings(
+            "mqtt-dq/${node}", List.of(), Duration.ofMinutes(1), false, null, StatePayload.DIGITS, null);
 
     public enum StatePayload {
         DIGITS,

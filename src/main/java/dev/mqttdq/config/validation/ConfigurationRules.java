@@ -419,6 +419,22 @@ public final class ConfigurationRules {
                         "needs a second connection for its will, which " + settings.key() + ".clientid does not allow");
             }
         }
+        String followed = notifying.stateTopic() == null ? null : notifying.stateRemote();
+        if (followed != null && !configuration.remotes().containsKey(followed)) {
+            findings.refuse("notify.state_remote", followed, "must be a name in remotes");
+        } else if (followed != null
+                && configuration.bridges().values().stream()
+                        .noneMatch(bridge -> bridge.enable()
+                                && List.of(
+                                                bridge.remote().name(),
+                                                bridge.source().name())
+                                        .contains(followed))) {
+            findings.warn("notify.state_remote: no enabled bridge uses this remote, so the state is always offline");
+        } else if (followed != null && configuration.engine().isShared()) {
+            findings.refuse(
+                    "notify.state_remote",
+                    "needs engine.type = disk, because with Kafka another instance may run the bridges");
+        }
         String node = configuration.nodeName();
         if (!notifying.at().isEmpty() && !SitePlaceholders.fitsTopic(node)) {
             findings.warn("notify.topic cannot contain the node name, which has a wildcard or a placeholder; change"

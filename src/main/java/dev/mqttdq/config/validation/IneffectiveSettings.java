@@ -38,7 +38,10 @@ final class IneffectiveSettings {
 
     private static final List<Rule<Configuration>> TOP_LEVEL = List.of(
             new Rule<>("notify\\..*", all -> !all.notifying().at().isEmpty(), "notify.at"),
-            new Rule<>("notify\\.state_payload", all -> all.notifying().stateTopic() != null, "notify.state_topic"),
+            new Rule<>(
+                    "notify\\.state_(payload|remote)",
+                    all -> all.notifying().stateTopic() != null,
+                    "notify.state_topic"),
             new Rule<>("canary\\..*", all -> !all.canary().topics().isEmpty(), "canary.topics"),
             new Rule<>(
                     "canary\\.topics",

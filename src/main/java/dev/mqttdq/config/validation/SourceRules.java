@@ -96,7 +96,8 @@ public final class SourceRules {
             return Optional.of("must be local, listener, or a name in remotes");
         }
         return Optional.of(
-                        "needs a connection of its own, so it must not name a remote with clientid or the profile azure-iot-hub")
+                        "needs a connection of its own, so it must not name a remote with clientid or the profile azure-iot-hub;"
+                                + " forward these topics to a local broker with an inbound bridge, and leave the queue's source at local")
                 .filter(rule -> !broker.isLocal()
                         && (broker.link().clientid() != null || broker.profile() == Profile.AZURE_IOT_HUB));
     }

@@ -4,16 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.bridge.InProcessService;
+import dev.mqttdq.cli.mosquitto.MosquittoImport;
 import dev.mqttdq.testkit.Arrival;
+import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.TcpProxy;
 import dev.mqttdq.testkit.TestBroker;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a site says of itself at a broker that others can reach. */
 class StatusMessagesIT {
@@ -71,6 +77,39 @@ class StatusMessagesIT {
             try (Subscriber late = Subscriber.to(local, TOPIC)) {
                 awaitLast(late, "\"state\":\"offline\"");
                 assertThat(late.log().arrivals()).singleElement().matches(Arrival::retain);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"out", "in"})
+    @Tag("slow")
+    void anImportedNotificationTopicFollowsTheUplinkThroughAnOutage(String direction, @TempDir Path directory)
+            throws IOException {
+        try (TestBroker local = TestBroker.started();
+                TestBroker remote = TestBroker.started();
+                TcpProxy link = TcpProxy.to(remote);
+                Subscriber states = Subscriber.to(local, "uplink")) {
+            Path original = Files.writeString(
+                    directory.resolve("mosquitto.conf"), """
+                    listener %d
+                    connection hq
+                    address %s
+                    remote_clientid depot-3
+                    notification_topic uplink
+                    topic t/# %s 1
+                    """.formatted(local.port(), link.address(), direction));
+            try (ServiceProcess service = ServiceProcess.builder("uplink-" + direction, directory.resolve("data"))
+                    .config(MosquittoImport.convert(original))
+                    .start()) {
+                awaitLast(states, "1");
+                link.refuse();
+                link.cut();
+                awaitLast(states, "0");
+                link.accept();
+                awaitLast(states, "1");
+                service.kill();
+                awaitLast(states, "0");
             }
         }
     }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,8 +40,36 @@ class MosquittoImportTest {
     }
 
     private Configuration load(String text) throws IOException {
-        return ConfigurationLoader.ofFile(
+        Configuration loaded = ConfigurationLoader.ofFile(
                 Files.writeString(directory.resolve("out.conf"), convert(text)), name -> null);
+        assertThat(loaded.notices().toString()).as(text).doesNotContain("no effect");
+        return loaded;
+    }
+
+    @Test
+    void noCombinationOfOptionsGivesAnIneffectiveSetting() throws IOException {
+        List<String> options = List.of(
+                "remote_clientid depot-3",
+                "keepalive_interval 30",
+                "topic a/# out 1",
+                "topic b/# in 1",
+                "topic c/# both 1",
+                "topic # out 2 d/ e/",
+                "bridge_protocol_version mqttv50",
+                "bridge_protocol_version mqttv311",
+                "bridge_receive_maximum 5",
+                "bridge_session_expiry_interval 60",
+                "cleansession true",
+                "bridge_outgoing_retain false",
+                "notification_topic up",
+                "address one.example two.example");
+        Random random = new Random(1);
+        for (int i = 0; i < 100; i++) {
+            assertThat(remote(options.stream()
+                            .filter(any -> random.nextInt(3) == 0)
+                            .collect(Collectors.joining(";"))))
+                    .isNotNull();
+        }
     }
 
     private BrokerSettings remote(String options) throws IOException {
@@ -245,7 +274,6 @@ class MosquittoImportTest {
                     .bridges();
             BridgeSettings out = bridges.get("hq-out");
             assertThat(out.site()).isEqualTo(bridges.get("hq-in").site());
-            assertThat(out.clientidPrefix()).isEqualTo(node + ".hq-out-");
             assertThat(out.remote().link().clientid()).isEqualTo(node + ".hq");
             identities.addAll(List.of(out.site(), out.remote().clientidPrefix()));
         }

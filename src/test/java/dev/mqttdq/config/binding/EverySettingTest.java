@@ -143,7 +143,7 @@ class EverySettingTest {
     @Test
     void aPlaceholderThatStaysIsNamed() {
         Predicate<Place> standsAlone = place -> !place.key.matches(
-                ".*\\.(source|remote|at|certfile|keyfile|auth_data_file|auth_method|site|password_file|password|batch.topic)"
+                ".*\\.(source|remote|state_remote|at|certfile|keyfile|auth_data_file|auth_method|site|password_file|password|batch.topic)"
                         + "|local.clientid");
 
         assertThat(places(standsAlone))
