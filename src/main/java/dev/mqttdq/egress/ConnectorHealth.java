@@ -46,7 +46,12 @@ final class ConnectorHealth {
     }
 
     void disconnected(RemoteException reason) {
-        Cause cause = reason.refusesCredentials() ? Cause.CREDENTIALS_REFUSED : Cause.DISCONNECTED;
+        Cause cause = Cause.DISCONNECTED;
+        if (reason.refusesCredentials()) {
+            cause = Cause.CREDENTIALS_REFUSED;
+        } else if (reason.isUntrustedCertificate()) {
+            cause = Cause.CERTIFICATE_UNTRUSTED;
+        }
         connectionProblem = new DeliveryProblem(cause, session.describe(reason));
         moving = false;
     }

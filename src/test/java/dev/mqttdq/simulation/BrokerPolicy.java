@@ -107,4 +107,7 @@ interface BrokerPolicy {
 
     /** The broker has discarded a message with its session. */
     default void lost(Outgoing message) {}
+
+    /** Follows the CONNACK. */
+    default void resumed(Session session, Link.Connection transport) {}
 }

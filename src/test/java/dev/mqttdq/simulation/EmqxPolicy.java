@@ -1,5 +1,6 @@
 package dev.mqttdq.simulation;
 
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.simulation.BrokerPolicy.Verdict;
 import dev.mqttdq.simulation.ModelBroker.Outgoing;
 import dev.mqttdq.simulation.ModelBroker.Publication;
@@ -24,13 +25,19 @@ final class EmqxPolicy implements BrokerPolicy {
     /** About where messages of 256 bytes exceed the memory that {@code force_shutdown} allows a session. */
     private static final int FORCE_SHUTDOWN_MESSAGES = 17_000;
 
+    private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(5);
     private static final int PROTOCOL_ERROR = 0x82;
     private static final int NOT_AUTHORIZED = 0x87;
     private static final int RECEIVE_MAXIMUM_EXCEEDED = 0x93;
 
     int maxQueueLength = 1_000;
     boolean forceShutdown = true;
-    boolean queuesEnabled = true;
+    boolean queuesEnabled;
+    boolean createsLastValueQueues = true;
+
+    /** How long a session is busy and silent after its CONNACK; over 30 s with 900,000 queued messages. */
+    Duration resumeTime = Duration.ZERO;
+
     boolean disconnectsOnDenial;
 
     /** The topics and filters that the ACL denies. */
@@ -43,6 +50,7 @@ final class EmqxPolicy implements BrokerPolicy {
     private final Map<List<String>, Deque<Outgoing>> replays = new HashMap<>();
 
     private final Deque<Long> retainedAtNanos = new ArrayDeque<>();
+    private final Map<String, Long> busyUntilNanos = new HashMap<>();
     private long dropped;
     private int routed;
 
@@ -88,6 +96,21 @@ final class EmqxPolicy implements BrokerPolicy {
     }
 
     @Override
+    public void resumed(Session session, Link.Connection transport) {
+        transport.stall(resumeTime);
+        busyUntilNanos.put(session.clientId, scheduler.nanoTime() + resumeTime.toNanos());
+    }
+
+    @Override
+    public Verdict onConnect(ModelConnection connection) {
+        Long busyUntil = busyUntilNanos.remove(connection.clientId);
+        if (busyUntil != null && busyUntil - scheduler.nanoTime() > TAKEOVER_TIMEOUT.toNanos()) {
+            broker.discard(broker.sessions.get(connection.clientId));
+        }
+        return Verdict.ACCEPT;
+    }
+
+    @Override
     public int window(int requested) {
         return Math.min(requested, MAX_INFLIGHT);
     }
@@ -113,6 +136,9 @@ final class EmqxPolicy implements BrokerPolicy {
                 && request.topicFilter().startsWith("$queue/")
                 && request.option().isNoLocal()) {
             return Verdict.disconnect(PROTOCOL_ERROR);
+        }
+        if (queuesEnabled && !connection.v5 && TopicFilter.isBrokerQueue(request.topicFilter())) {
+            return Verdict.reject(0x80);
         }
         return denied.test(request.topicFilter()) ? denial() : Verdict.ACCEPT;
     }
@@ -143,6 +169,15 @@ final class EmqxPolicy implements BrokerPolicy {
     public boolean queues(Session session, Outgoing message) {
         if (!hasTurn(session, message)) {
             return false;
+        }
+        if (queuesEnabled
+                && !message.message().topic().startsWith("$")
+                && session.subscriptions.keySet().stream().anyMatch(TopicFilter::isBrokerQueue)) {
+            // The key is the publisher's client ID, and a test has one publisher.
+            if (createsLastValueQueues) {
+                session.queued.clear();
+            }
+            return true;
         }
         if (forceShutdown && session.queued.size() >= FORCE_SHUTDOWN_MESSAGES) {
             broker.discard(session);

@@ -191,6 +191,7 @@ class EmqxScenariosTest {
     @CsvSource({"$queue/q/a/#, true", "$queue/q, true", "$queue/a/+, false"})
     void forwardsFromAQueueOfTheBroker(String filter, boolean queuesEnabled) {
         local.queuesEnabled = queuesEnabled;
+        local.createsLastValueQueues = false;
         site.start(UP + "bridges.up.filter_topic = \"" + filter + "\"");
 
         publish(100, 1, false);
@@ -226,6 +227,68 @@ class EmqxScenariosTest {
 
         assertThat(warnings()).contains("session_lost");
         assertThat(site.bridge("up").sourceReport().sourceDropped()).isEqualTo(dropped);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 2000", "mq.enable = auto, 0", "mq.auto_create.lastvalue = {}, 1"})
+    void aQueueOfTheBrokerNeedsTheSettingsOfTheManual(String leftAtDefault, int expected) {
+        Config settings =
+                ConfigFactory.parseString(ManualPage.read(Path.of("docs/install/local-broker.md"))
+                                .blocks("ini")
+                                .get(1) + "\n" + leftAtDefault);
+        local.queuesEnabled =
+                settings.getAnyRef("mq.enable").equals(true) && settings.hasPath("mq.auto_create.regular");
+        local.createsLastValueQueues =
+                !settings.getAnyRef("mq.auto_create.lastvalue").equals(false);
+        String bridge = UP + "bridges.up.filter_topic = \"$queue/q/a/#\"";
+        site.start(bridge);
+        site.stop();
+        publish(2_000, 1, false);
+
+        site.start(bridge);
+
+        assertThat(delivered()).isEqualTo(expected);
+    }
+
+    @Test
+    void waitsWhileTheBrokerLoadsALargeSession() {
+        site.start(UP);
+        site.stop();
+        publish(900, 1, false);
+        local.resumeTime = Duration.ofSeconds(50);
+
+        site.begin(UP);
+        site.run(Duration.ofSeconds(40));
+        assertThat(warnings()).containsExactly("session_resuming");
+        assertThat(site.bridge("up").advice()).startsWith("Do not restart");
+        site.run();
+
+        assertThat(delivered()).isEqualTo(900);
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void aStallDoesNotBunchRetainedMessagesAboveTheBrokersRate() {
+        local.maxQueueLength = 5_000;
+        site.start(UP + "remotes.cloud.profile = emqx, bridges.up.remote_qos = 0");
+        publish(5_000, 1, true);
+        site.run(Duration.ofSeconds(2));
+
+        site.uplink.stall(Duration.ofSeconds(6));
+        site.run(Duration.ofSeconds(20));
+
+        assertThat(site.cloud.model.retained.size()).isEqualTo(5_000);
+    }
+
+    @Test
+    void aNewBridgeDoesNotReportTheEarlierDropsOfOtherClients() {
+        site.begin(UP);
+        trickle(1_500, Duration.ofMillis(20), false);
+
+        site.local.publish(EmqxPolicy.counterTopic("other"), "7000");
+        site.run();
+
+        assertThat(warnings()).isEmpty();
     }
 
     private void publish(int count, int qos, boolean retain) {

@@ -74,6 +74,11 @@ final class Link {
         open.forEach(connection -> connection.impair(next));
     }
 
+    /** Nothing is lost, but all that is due meanwhile arrives together at the end. */
+    void stall(Duration time) {
+        open.forEach(connection -> connection.stall(time));
+    }
+
     /** Resets all connections; bytes in transit are lost. */
     void cut() {
         List.copyOf(open).forEach(Connection::reset);
@@ -91,10 +96,19 @@ final class Link {
         private final Endpoint server;
         private boolean reachesBroker = true;
         private boolean reachesClient = true;
+        private long stalledUntilNanos;
 
         private Connection(Endpoint client) {
             this.client = client;
             server = broker.accept(this);
+        }
+
+        void stall(Duration time) {
+            stalledUntilNanos = scheduler.nanoTime() + time.toNanos();
+        }
+
+        private Duration delay() {
+            return latency.plusNanos(Math.max(0, stalledUntilNanos - scheduler.nanoTime()));
         }
 
         void impair(State by) {
@@ -126,7 +140,7 @@ final class Link {
         }
 
         private void toBroker(Runnable arrival) {
-            scheduler.after(latency, () -> {
+            scheduler.after(delay(), () -> {
                 if (reachesBroker) {
                     arrival.run();
                 }
@@ -134,7 +148,7 @@ final class Link {
         }
 
         private void toClient(Runnable arrival) {
-            scheduler.after(latency, () -> {
+            scheduler.after(delay(), () -> {
                 if (reachesClient) {
                     arrival.run();
                 }

@@ -161,6 +161,9 @@ final class ModelConnection implements Link.Endpoint {
                 .sessionPresent(resumed != null)
                 .properties(limits)
                 .build());
+        if (resumed != null) {
+            broker.policies.forEach(policy -> policy.resumed(resumed, transport));
+        }
         session.inflight.forEach((id, outgoing) -> {
             if (outgoing == null) {
                 reply(MqttMessageType.PUBREL, id, 0);

@@ -91,9 +91,15 @@ public final class StatusRules {
             return warning.advice();
         }
         DeliveryProblem error = error(finding, bridge);
-        if (finding == Finding.NONE_CONNECTED && error != null && error.cause() == Cause.CREDENTIALS_REFUSED) {
-            boolean local = BrokerSettings.LOCAL.equals(bridge.remote());
-            return SourceWarning.credentialsAdvice(local ? BrokerSettings.LOCAL : "remotes." + bridge.remote());
+        if (finding == Finding.NONE_CONNECTED && error != null) {
+            String section =
+                    BrokerSettings.LOCAL.equals(bridge.remote()) ? BrokerSettings.LOCAL : "remotes." + bridge.remote();
+            if (error.cause() == Cause.CREDENTIALS_REFUSED) {
+                return SourceWarning.credentialsAdvice(section);
+            }
+            if (error.cause() == Cause.CERTIFICATE_UNTRUSTED) {
+                return SourceWarning.certificateAdvice(section);
+            }
         }
         if (error != null && error.cause() == Cause.CLIENT_ID_CONFLICT) {
             return "Check the broker's log for this client ID, and give each site its own clientid_prefix";
@@ -284,9 +290,9 @@ public final class StatusRules {
                 .orElse(null);
     }
 
-    private static @Nullable SourceWarning warning(BridgeSnapshot bridge, String kind) {
+    private static @Nullable SourceWarning warning(BridgeSnapshot bridge, String... kinds) {
         return bridge.sourceReport().warnings().stream()
-                .filter(warning -> warning.kind().equals(kind))
+                .filter(warning -> List.of(kinds).contains(warning.kind()))
                 .findFirst()
                 .orElse(null);
     }
@@ -296,7 +302,12 @@ public final class StatusRules {
         return switch (finding) {
             case TASK_FAILED -> warning(bridge, BridgeWarnings.TASK_FAILED);
             case MULTIPLE_RECEIVERS -> warning(bridge, BridgeWarnings.MULTIPLE_RECEIVERS);
-            case LOCAL_DISCONNECTED -> warning(bridge, SourceMonitor.Kind.CREDENTIALS_REFUSED.label());
+            case LOCAL_DISCONNECTED ->
+                warning(
+                        bridge,
+                        SourceMonitor.Kind.CREDENTIALS_REFUSED.label(),
+                        SourceMonitor.Kind.CERTIFICATE_UNTRUSTED.label());
+            case SUBSCRIBING -> warning(bridge, SourceMonitor.Kind.SESSION_RESUMING.label());
             case SOURCE_WARNING -> sourceWarning(bridge);
             case CLIENT_REFUSED -> clientRefusal(bridge);
             default -> null;

@@ -15,6 +15,8 @@ public record DeliveryProblem(Cause cause, String text) {
         DISCONNECTED,
         /** The broker refuses the user name, password, token or certificate in its CONNACK. */
         CREDENTIALS_REFUSED,
+        /** No trusted CA has signed the broker's certificate. */
+        CERTIFICATE_UNTRUSTED,
         /** The remote responds to a message with an error. */
         REJECTED,
         /** Another client uses the same client ID. */

@@ -99,6 +99,7 @@ final class FilterSubscriber {
 
     /** Forgets the requests of a round that has ended. */
     void reset() {
+        checks.resumeEnded();
         requests.clear();
         RetainedReplay replay = context.retained().replay();
         if (replay != null) {
@@ -207,6 +208,7 @@ final class FilterSubscriber {
     }
 
     private void allAnswered(Round round, EarlierFilters earlier, boolean changed) {
+        checks.resumeEnded();
         grants.add(requests.granted());
         requests.lowestQos().ifPresent(checks::subscribed);
         if (changed) {
@@ -268,13 +270,21 @@ final class FilterSubscriber {
         }
     }
 
-    /** A resumed session sends its backlog ahead of the SUBACK, which can take long on a slow link. */
+    /**
+     * A resumed session sends its backlog ahead of the SUBACK. EMQX is silent while it loads a large one, and destroys it
+     * if the client connects again, so only the keep-alive may end that wait.
+     */
     private void awaitSubacks(Round round, BooleanSupplier complete) {
         round.schedule(SUBACK_TIMEOUT, () -> {
             if (complete.getAsBoolean()) {
+                checks.resumeEnded();
                 return;
             }
             if (round.connection().isReceiving()) {
+                awaitSubacks(round, complete);
+            } else if (round.connack().sessionPresent()
+                    && !subscription.source().keepalive().isZero()) {
+                checks.resumeIsSlow(SUBACK_TIMEOUT);
                 awaitSubacks(round, complete);
             } else {
                 round.fail(new RemoteException(

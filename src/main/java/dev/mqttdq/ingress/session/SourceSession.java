@@ -334,7 +334,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         checks.clientIdConflict(supervisor.clientIdConflict());
         checks.blockedBy(round == null ? List.of() : round.connection().blockedBy());
         if (round != null) {
-            context.dropWatch().check();
+            context.dropWatch().check(intake.arrivals());
         }
         // With continuing traffic, an overflow has just changed the counter.
         int limit = backlog.sample(

@@ -41,6 +41,7 @@ public class RemoteException extends RuntimeException {
         INTERRUPTED_SESSION_CHECK,
         NOT_LISTENING,
         CREDENTIALS_REFUSED,
+        UNTRUSTED_CERTIFICATE,
         UNANSWERED_CONNECT
     }
 
@@ -112,11 +113,21 @@ public class RemoteException extends RuntimeException {
     /** The cause is not attached, because it may reveal a host name that comes from an environment variable. */
     public static RemoteException connectFailed(BrokerSettings broker, Throwable cause) {
         String proxy = cause instanceof ProxyConnectException ? "the proxy refused the tunnel: " : "";
+        Kind kind = Kind.OTHER;
+        if (cause instanceof ConnectException && proxy.isEmpty()) {
+            kind = Kind.NOT_LISTENING;
+        } else if (Causes.isUntrustedCertificate(cause)) {
+            kind = Kind.UNTRUSTED_CERTIFICATE;
+        }
         return new RemoteException(
                 Reason.CONNECT_FAILED,
                 0,
                 "connection failed: " + proxy + broker.broker().hideIn(Causes.deepest(cause)),
-                cause instanceof ConnectException && proxy.isEmpty() ? Kind.NOT_LISTENING : Kind.OTHER);
+                kind);
+    }
+
+    public boolean isUntrustedCertificate() {
+        return kind == Kind.UNTRUSTED_CERTIFICATE;
     }
 
     /** Whether the TCP connection was not established, so that the attempt has cost the broker nothing. */

@@ -6,8 +6,12 @@ import io.netty.handler.ssl.NotSslRecordException;
 import java.io.EOFException;
 import java.net.ProtocolException;
 import java.net.UnknownHostException;
+import java.security.SignatureException;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
+import java.security.cert.PKIXReason;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -68,6 +72,15 @@ public final class Causes {
             return message + "; a captive portal may be intercepting the connection, or the WebSocket path is wrong";
         }
         return withoutInput(cause);
+    }
+
+    /** Whether no trusted CA has signed the peer's certificate, as opposed to a wrong name or date. */
+    public static boolean isUntrustedCertificate(Throwable failure) {
+        Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
+        return cause instanceof CertPathBuilderException
+                || cause instanceof SignatureException
+                || (cause instanceof CertPathValidatorException invalid
+                        && invalid.getReason() == PKIXReason.NO_TRUST_ANCHOR);
     }
 
     /** The message of one exception. That of a parser is cut before it quotes its input, which may hold secrets. */

@@ -41,6 +41,9 @@ public final class BrokerDropWatch {
     private final DropBaselines baselines;
     private final DropCounterRequests requests;
     private boolean resumed;
+    private boolean createdSession;
+    private boolean hadBurst;
+    private long receivedAtCheck;
     private boolean isMosquitto;
     private int connectedSeconds;
 
@@ -88,6 +91,7 @@ public final class BrokerDropWatch {
     public void subscribe(SubscribingConnection connection, boolean sessionPresent) {
         resumed = sessionPresent;
         if (!sessionPresent) {
+            createdSession = true;
             // The broker may have restarted with other settings.
             counterFilter = null;
             isMosquitto = false;
@@ -114,7 +118,10 @@ public final class BrokerDropWatch {
     }
 
     /** Call it once a second while connected. */
-    public void check() {
+    public void check(long received) {
+        // A full queue drains at once, but may span two checks.
+        hadBurst |= received - receivedAtCheck >= DEFAULT_BROKER_QUEUE / 2;
+        receivedAtCheck = received;
         connectedSeconds = Math.min(connectedSeconds + 1, COUNTER_TIMEOUT_SECONDS);
         if (isObservable()) {
             monitor.clear(Kind.LOSS_UNOBSERVABLE);
@@ -144,9 +151,9 @@ public final class BrokerDropWatch {
         } else if (DropBaselines.COUNT.matcher(text).matches()) {
             boolean emqx = !topic.equals(TOPIC);
             counterFilter = emqx ? EMQX_COUNTERS.value() : TOPIC;
+            compare(emqx ? topic.split("/", -1)[2] : "", Long.parseLong(text), received);
             // The counter replaces this guess.
             monitor.clear(Kind.BROKER_BACKLOG);
-            compare(emqx ? topic.split("/", -1)[2] : "", Long.parseLong(text), received);
         }
     }
 
@@ -159,12 +166,17 @@ public final class BrokerDropWatch {
             long dropped = count >= lastCount ? count - lastCount : count;
             monitor.countBrokerDrops(dropped);
             report(dropped, true, "");
-        } else if (resumed) {
+        } else if (!createdSession) {
             report(count, mayHaveOverflowed, " since it started, possibly while this service was stopped");
-        } else if (mayHaveOverflowed) {
+        } else if (mayHaveOverflowed && (node.isEmpty() || hadBacklog())) {
+            // mosquitto publishes its counter when it changes, but EMQX repeats one of any age.
             report(count, true, " since it started");
         }
         baselines.put(subscription.targetClientId(), node, count);
+    }
+
+    private boolean hadBacklog() {
+        return hadBurst || monitor.isActive(Kind.BROKER_BACKLOG) || monitor.isActive(Kind.BROKER_QUEUE_FULL);
     }
 
     private void report(long dropped, boolean degraded, String when) {

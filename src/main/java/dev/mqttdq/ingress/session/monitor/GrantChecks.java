@@ -22,6 +22,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     /** @param sessionExpected whether the broker had a session for this client ID */
     public void connected(Connack connack, boolean sessionExpected) {
         monitor.clear(Kind.CREDENTIALS_REFUSED);
+        monitor.clear(Kind.CERTIFICATE_UNTRUSTED);
         BrokerSettings source = subscription.source();
         if (sessionExpected && !source.sessionExpiry().isZero() && !connack.sessionPresent()) {
             monitor.countLostSession();
@@ -82,13 +83,30 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     }
 
     public void disconnected(RemoteException reason) {
+        monitor.clear(Kind.CREDENTIALS_REFUSED);
+        monitor.clear(Kind.CERTIFICATE_UNTRUSTED);
+        String section = subscription.source().key();
+        String cause = String.valueOf(reason.getMessage());
         if (reason.refusesCredentials()) {
-            monitor.credentialsRefused(
-                    String.valueOf(reason.getMessage()),
-                    SourceWarning.credentialsAdvice(subscription.source().key()));
-        } else {
-            monitor.clear(Kind.CREDENTIALS_REFUSED);
+            monitor.cannotConnect(Kind.CREDENTIALS_REFUSED, cause, SourceWarning.credentialsAdvice(section));
+        } else if (reason.isUntrustedCertificate()) {
+            monitor.cannotConnect(Kind.CERTIFICATE_UNTRUSTED, cause, SourceWarning.certificateAdvice(section));
         }
+    }
+
+    public void resumeIsSlow(Duration waited) {
+        BrokerSettings source = subscription.source();
+        monitor.warn(
+                Kind.SESSION_RESUMING,
+                false,
+                "%s has resumed the session, but sent no SUBACK for over %d s; it may be loading a large backlog"
+                        .formatted(source.called(), waited.toSeconds()),
+                "Do not restart or reconfigure, because EMQX destroys a busy session on a new connection. The wait ends after twice %s.keepalive_s of silence"
+                        .formatted(source.key()));
+    }
+
+    public void resumeEnded() {
+        monitor.clear(Kind.SESSION_RESUMING);
     }
 
     /** @param conflict null if there is none */

@@ -22,6 +22,8 @@ public final class SourceMonitor {
     public enum Kind implements Labelled {
         CLIENT_ID_CONFLICT(false),
         CREDENTIALS_REFUSED(false),
+        CERTIFICATE_UNTRUSTED(false),
+        SESSION_RESUMING(false),
         SITE_CONFLICT(true),
         SHARED_SESSION_BLOCKED(false),
         SESSION_LOST(true),
@@ -123,8 +125,8 @@ public final class SourceMonitor {
     }
 
     /** The connection logs the refusal, and being disconnected already degrades the status. */
-    void credentialsRefused(String message, String advice) {
-        show(Kind.CREDENTIALS_REFUSED, false, message, advice);
+    void cannotConnect(Kind kind, String message, String advice) {
+        show(kind, false, message, advice);
     }
 
     /** Not logged, because it is the normal state with most brokers. */

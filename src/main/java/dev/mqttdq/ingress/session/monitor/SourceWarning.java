@@ -19,4 +19,10 @@ public record SourceWarning(String kind, String message, String advice, boolean 
         return "Wrong user name or password: correct the credentials in " + section
                 + ". If they are right, allow this client at the broker";
     }
+
+    /** @param section of the broker whose certificate no trusted CA has signed */
+    public static String certificateAdvice(String section) {
+        return "The broker's certificate is not trusted: set " + section
+                + ".ssl.cacertfile to the certificate of the CA that issued it";
+    }
 }
