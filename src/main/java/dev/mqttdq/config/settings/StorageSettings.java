@@ -32,7 +32,7 @@ public record StorageSettings(
         @DefaultValue("emqx_bridge_mqtt_dq") Path baseDir,
         @DefaultValue("100MB") long segBytes,
         @Live @DefaultValue("1GB") long maxTotalBytes,
-        @Live @Quiet @DefaultValue("drop_oldest") WhenFull whenFull,
+        @Quiet @DefaultValue("drop_oldest") WhenFull whenFull,
         @Live @DefaultValue("64MB") @Min(0) long deadLetterBytes,
         @Live @DefaultValue("all") Keep keep,
         @Live @DefaultValue("0") @Min(0) Duration maxAge,
