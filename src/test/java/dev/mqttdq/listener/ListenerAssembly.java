@@ -15,6 +15,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 
@@ -31,7 +32,7 @@ public final class ListenerAssembly {
             Network network,
             EventLoop loop,
             long publishBytes) {
-        Routing routing = withoutLocalBroker(new ConfiguredRouting(
+        Routing routing = forwardingOnlyLocalTopics(new ConfiguredRouting(
                 configuration, queues.registry(), flows.listenerSources(), new OneInstance(), network, loop::nanoTime));
         Access access = new Access(configuration.get().queues().listener(), new Secret("peers"));
         QueueListener.Environment environment = new QueueListener.Environment(
@@ -48,11 +49,13 @@ public final class ListenerAssembly {
     }
 
     /** The messages of a removed bridge are then refused, so that every acknowledgement stands for a write. */
-    private static Routing withoutLocalBroker(Routing routing) {
+    private static Routing forwardingOnlyLocalTopics(Routing routing) {
         return (Routing) Proxy.newProxyInstance(
                 Routing.class.getClassLoader(), new Class<?>[] {Routing.class}, (proxy, method, arguments) -> {
                     Object result = method.invoke(routing, arguments);
-                    return result instanceof List<?> found && found.contains(Destination.LOCAL_BROKER)
+                    return result instanceof List<?> found
+                                    && found.contains(Destination.LOCAL_BROKER)
+                                    && !arguments[0].toString().startsWith("$local/")
                             ? List.of()
                             : result;
                 });
@@ -61,5 +64,17 @@ public final class ListenerAssembly {
     /** Call it on the listener's loop. */
     public void accept(Channel channel) {
         ListenerSocket.accept(channel, null, false, context);
+    }
+
+    public CompletableFuture<?> closePublishers() {
+        return context.publishers().closeForShutdown();
+    }
+
+    public String clientProblems() {
+        return context.routing()
+                .sources()
+                .problems()
+                .recent(context.loop().nanoTime())
+                .toString();
     }
 }

@@ -45,6 +45,12 @@ final class Faults {
         if (!kinds.isEmpty() && random.nextInt(3) == 0) {
             kinds.add(Fault.REPLAY);
         }
+        if (scenario.isDirect()) {
+            world.side.runDevice(hosts.of("up1"), this::haveEnded);
+            if (!kinds.isEmpty() && random.nextBoolean()) {
+                kinds.add(Fault.RELOAD);
+            }
+        }
         if (scenario.isBatched() && random.nextBoolean()) {
             kinds.add(Fault.BATCH_CHAOS);
         }
@@ -150,8 +156,12 @@ final class Faults {
             case LEASE_LOSS -> host.service().ownership.lose(duration);
             case RESTART -> host.restart();
             case RELOAD -> {
-                scenario.chooseAgain(changed);
-                hosts.of(changed).reload();
+                if (scenario.startsAtListener(changed) && random.nextBoolean()) {
+                    rebuildDuringWrite(changed);
+                } else {
+                    scenario.chooseAgain(changed);
+                    hosts.of(changed).reload();
+                }
             }
             case RENAME -> {
                 changeRoute(changed, () -> scenario.rename(changed));
@@ -178,6 +188,25 @@ final class Faults {
                 });
             }
         }
+    }
+
+    /** The write may outlast the time that a stopping flow waits for it. Further messages follow meanwhile. */
+    private void rebuildDuringWrite(String route) {
+        Duration hang = Duration.ofMillis(random.nextInt(4_000));
+        world.ledger.reach.occurred(Reach.Event.REBUILD_DURING_WRITE);
+        world.ledger.faults.begins(Fault.DISK_HANG, hang);
+        world.ledger.writesFail(Scenario.MAIN_HOST);
+        hosts.of(route).hangStorage(hang);
+        for (int i = 0; i < 10; i++) {
+            world.scheduler.after(hang.multipliedBy(i).dividedBy(8), () -> world.publish(route, "t2", 2, 10, false));
+        }
+        world.scheduler.after(Duration.ofMillis(100), () -> {
+            if (random.nextBoolean()) {
+                scenario.changeSideBridge();
+            }
+            scenario.chooseAgain(route);
+            hosts.of(route).reload();
+        });
     }
 
     /** Sometimes, so that a resize meets the files that the crash has left. */

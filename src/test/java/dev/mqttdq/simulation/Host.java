@@ -55,6 +55,9 @@ final class Host {
         links.put(Scenario.REMOTE_PORT, new Link(world.scheduler, world.remote, world.latency));
         links.put(Scenario.FALLBACK_PORT, new Link(world.scheduler, world.remote, world.latency));
         if (isMain()) {
+            links.put(Scenario.SIDE_PORT, new Link(world.scheduler, new ScriptedBroker(), Duration.ofMillis(1)));
+            links.put(Scenario.DEAD_PORT, new Link(world.scheduler, new ScriptedBroker(), Duration.ofMillis(1)));
+            links.get(Scenario.DEAD_PORT).setState(Link.State.REFUSING);
             for (ModelDevice device : world.devices.values()) {
                 links.put(-links.size(), device.link);
                 device.keepConnected(() -> service.accept(device.link));

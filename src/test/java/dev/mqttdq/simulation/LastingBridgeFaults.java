@@ -30,8 +30,12 @@ final class LastingBridgeFaults {
                 new PoisonOnEveryTopic(),
                 new OversizedBatch(),
                 new BrokerDown(world.remote),
-                new BrokerDown(world.local),
+                localBrokerDown(),
                 new FailingDirectory());
+    }
+
+    LastingFault localBrokerDown() {
+        return new BrokerDown(world.local);
     }
 
     private List<Link> linksTo(ModelBroker broker) {

@@ -31,5 +31,10 @@ interface LastingFault {
     /** For how long after its beginning the fault may hold up this message; zero if it must not touch it. */
     Duration holds(Message message);
 
+    /** Whether a consumer has this message in flight. That is no stall, because a job may take any time. */
+    default boolean isProcessing(Message message) {
+        return false;
+    }
+
     void end();
 }

@@ -30,6 +30,10 @@ abstract class ListenerClient implements Link.Endpoint {
         }
     }
 
+    final void sendBytes(byte[] bytes) {
+        transport.sendToClient(bytes);
+    }
+
     @Override
     public final void receive(byte[] bytes) {
         codec.writeInbound(Unpooled.wrappedBuffer(bytes));

@@ -64,6 +64,7 @@ final class Liveness {
 
     private void chooseFaults() {
         List<LastingFault> candidates = new ArrayList<>(new LastingBridgeFaults(world, hosts).all());
+        candidates.addAll(new LastingClientFaults(world, hosts).all());
         String only = System.getProperty("simulation.lasting", "");
         candidates.removeIf(fault -> !fault.applies() || !fault.event().name().contains(only));
         Collections.shuffle(candidates, world.random);
@@ -110,7 +111,9 @@ final class Liveness {
                 .toNanos();
         boolean stuck = false;
         for (Message message : waiting) {
-            if (message.route.equals(route) && now - message.publishedAt > limit) {
+            if (message.route.equals(route)
+                    && now - message.publishedAt > limit
+                    && faults.stream().noneMatch(fault -> fault.isProcessing(message))) {
                 stuck = true;
                 ledger.require(
                         now - startNanos <= held(message).toNanos() + limit,

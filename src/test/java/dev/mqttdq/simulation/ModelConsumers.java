@@ -7,6 +7,7 @@ import dev.mqttdq.queues.dispatch.QueueTopic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The consumers of the message queue, attached where the listener attaches its clients. They respond in order. */
@@ -61,6 +62,26 @@ final class ModelConsumers {
             reconnect();
         }
         mode = next;
+    }
+
+    /** Adds a consumer that never responds, and returns the action that disconnects it. */
+    Runnable addSilent(Consumer<Message> received) {
+        return queues.subscribe(
+                QueueTopic.parse("$queue/" + Scenario.QUEUE).orElseThrow(), new QueueSubscriptions.Subscriber() {
+                    @Override
+                    public String clientId() {
+                        return "silent";
+                    }
+
+                    @Override
+                    public Answer offer(Delivery delivery, Runnable roomAgain) {
+                        Message message = ledger.of(delivery.message().payload());
+                        ledger.sent(message);
+                        ledger.rejected(message);
+                        received.accept(message);
+                        return Answer.SENT;
+                    }
+                });
     }
 
     boolean areHealthy() {

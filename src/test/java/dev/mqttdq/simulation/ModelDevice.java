@@ -118,6 +118,8 @@ final class ModelDevice implements Link.Server {
             switch (packet.fixedHeader().messageType()) {
                 case CONNACK -> {
                     accepted = true;
+                    // As some firmware does at every connect.
+                    send(WireClient.publishPacket(SideBridge.SECRET + name, "denied", 0, 0, false));
                     inFlight.forEach((packetId, message) -> transmit(message, packetId, true));
                 }
                 case PUBACK, PUBREC -> answered((MqttPubReplyMessageVariableHeader) packet.variableHeader());
@@ -144,6 +146,7 @@ final class ModelDevice implements Link.Server {
                 return;
             }
             message.guaranteed = true;
+            world.side.acknowledged(message);
             world.ledger.acknowledgedToSource(message);
             world.ledger.reach.occurred(Reach.Event.ACKNOWLEDGED_TO_DEVICE);
             if (message.qos == 2) {

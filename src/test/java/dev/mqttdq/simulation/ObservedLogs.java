@@ -1,5 +1,6 @@
 package dev.mqttdq.simulation;
 
+import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionSettings;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +32,7 @@ final class ObservedLogs implements LogStore {
     private final Function<String, @Nullable Object> units;
     private final Ledger ledger;
     private final Trace trace;
+    private final SideBridge side;
     private final BooleanSupplier alive;
     private final SimulatedOwnership ownership;
     private final List<PartitionLog> open = new ArrayList<>();
@@ -60,15 +63,15 @@ final class ObservedLogs implements LogStore {
             LogStore logs,
             String host,
             Function<String, @Nullable Object> units,
-            Ledger ledger,
-            Trace trace,
+            World world,
             BooleanSupplier alive,
             SimulatedOwnership ownership) {
         this.logs = logs;
         this.host = host;
         this.units = units;
-        this.ledger = ledger;
-        this.trace = trace;
+        ledger = world.ledger;
+        trace = world.trace;
+        side = world.side;
         this.alive = alive;
         this.ownership = ownership;
     }
@@ -133,7 +136,11 @@ final class ObservedLogs implements LogStore {
             return CompletableFuture.failedFuture(observed.term.refusal());
         }
         if (host.equals(Scenario.LISTENER)) {
-            return callAtListener(observed, method, arguments);
+            return observeAppends(
+                    observed, method, arguments, message -> ledger.receivedByListener(ledger.of(message.payload())));
+        }
+        if (observed.owner.startsWith(SideBridge.NAME)) {
+            return observeAppends(observed, method, arguments, side::stored);
         }
         if (name.equals("settle")
                 && !observed.deadLetters
@@ -212,15 +219,16 @@ final class ObservedLogs implements LogStore {
         return result;
     }
 
-    /** Nothing depends on a listener, so only its appends are checked. */
-    private Object callAtListener(Observed observed, Method method, Object[] arguments) throws Throwable {
+    /** For a bridge on whose deliveries nothing depends. */
+    private Object observeAppends(Observed observed, Method method, Object[] arguments, Consumer<BridgeMessage> stored)
+            throws Throwable {
         if (method.getName().equals("close")) {
             open.remove(observed.log);
         }
         Object result = invoke(observed.log, method, arguments);
         if (method.getName().equals("append") && !observed.deadLetters && alive.getAsBoolean()) {
             for (Object append : (List<?>) arguments[0]) {
-                ledger.receivedByListener(ledger.of(((Append) append).message().payload()));
+                stored.accept(((Append) append).message());
             }
         }
         return result;

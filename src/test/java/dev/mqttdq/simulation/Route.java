@@ -48,7 +48,7 @@ record Route(
                 queue.maxAge(),
                 queue.sync() == StorageSettings.Sync.ALWAYS,
                 queue.commitInterval(),
-                queue.maxTotalBytes(),
+                queue.whenFull() == StorageSettings.WhenFull.WAIT ? Long.MAX_VALUE : queue.maxTotalBytes(),
                 Long.MAX_VALUE,
                 queue.deadLetterBytes() > 0,
                 limitsSize,

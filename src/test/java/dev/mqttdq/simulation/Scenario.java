@@ -40,10 +40,29 @@ final class Scenario {
     static final String LISTENER = "tap";
 
     static final Duration RECEIVER_COMMIT_INTERVAL = Duration.ofMillis(100);
-    private static final String OPEN_LISTENER = """
+    /** A broker that accepts everything, for the {@link SideBridge}. */
+    static final int SIDE_PORT = 4;
+
+    /** Nothing listens here. */
+    static final int DEAD_PORT = 5;
+
+    private static final String LISTENER_SETTINGS = """
             listener.allow_anonymous = true
-            listener.rules = [{ allow = true, publish = true, topics = ["#"] }, { allow = true, topics = ["$queue/#"] }]
+            listener.rules = [
+              { allow = false, publish = true, topics = ["side/secret/${clientid}"] }
+              { allow = true, publish = true, topics = ["#", "$local/#"] }
+              { allow = true, topics = ["$queue/#"] }
+            ]
+            remotes.side.server = "127.0.0.1:%d"
+            bridges.side { source = listener, remote = side, filter_topic = ["side/#", "%s"], remote_topic = "${topic}"
+              pool_size = 1, buffer_pool_size = 1, keepalive_s = 0, queue.commit_interval = %dms }
             """;
+
+    private static final String BLOCKED_BRIDGE = """
+            remotes.dead.server = "127.0.0.1:%d"
+            bridges.side-blocked { source = listener, remote = dead, filter_topic = "blocked/#", remote_topic = "${topic}"
+              pool_size = 1, buffer_pool_size = 1, queue { max_total_bytes = 128KB, when_full = wait } }
+            """.formatted(DEAD_PORT);
 
     static final String BATCH_TOPIC = "batches/";
 
@@ -132,6 +151,9 @@ final class Scenario {
     private final String defaults;
     private final boolean batched;
     private final boolean direct;
+    private final boolean waitsWhenFull;
+    private int sideCommitMillis;
+    private boolean hasBlockedBridge;
     private boolean queueAtRemote;
     /** By sender. */
     private final Map<String, String> receivers = new TreeMap<>();
@@ -146,6 +168,7 @@ final class Scenario {
         this.direct = direct;
         this.random = random;
         this.directory = directory;
+        waitsWhenFull = direct && random.nextBoolean();
         defaults = random.nextBoolean() ? "v1" : "v2";
         consumers = random.nextInt(3) > 0 ? 0 : 1 + random.nextInt(2);
         batched = random.nextInt(Integer.getInteger("simulation.batchedOneIn", 4)) == 0;
@@ -181,7 +204,7 @@ final class Scenario {
         boolean limitsSize = remote.contains("max_packet_size = " + MAX_PACKET_BYTES);
         for (String host : hosts()) {
             configuration(host).bridges().forEach((name, bridge) -> {
-                if (!isReceiver(name)) {
+                if (!isReceiver(name) && !name.equals(SideBridge.NAME)) {
                     routes.put(name, Route.of(bridge, limitsSize && startsAtRemote(name), host, receivers.get(name)));
                 }
             });
@@ -323,7 +346,11 @@ final class Scenario {
         } else {
             routesInState.remove(route);
         }
-        if (!load(hostOf(route))) {
+        loadChanged(hostOf(route));
+    }
+
+    private void loadChanged(String host) {
+        if (!load(host)) {
             throw new AssertionError("the changed configuration is invalid");
         }
     }
@@ -341,6 +368,23 @@ final class Scenario {
         return direct;
     }
 
+    private String listenerSettings() {
+        return LISTENER_SETTINGS.formatted(SIDE_PORT, SideBridge.SHARED_TOPIC, sideCommitMillis)
+                + (hasBlockedBridge ? BLOCKED_BRIDGE : "");
+    }
+
+    /** The next reload rebuilds it. */
+    void changeSideBridge() {
+        sideCommitMillis = sideCommitMillis == 0 ? 200 : 0;
+        loadChanged(MAIN_HOST);
+    }
+
+    /** Adds a bridge that soon accepts no further message. */
+    void addBlockedBridge() {
+        hasBlockedBridge = true;
+        loadChanged(MAIN_HOST);
+    }
+
     boolean startsAtListener(String route) {
         return direct && hostOf(route).equals(MAIN_HOST) && !hasRemoteSource(route);
     }
@@ -351,7 +395,9 @@ final class Scenario {
 
     private String source(String route) {
         if (startsAtListener(route)) {
-            return ", source = listener";
+            boolean waits =
+                    waitsWhenFull && !route.equals(QUEUE) && !fixed.get(route).contains("latest");
+            return ", source = listener" + (waits ? ", queue.when_full = wait" : "");
         }
         return queueAtRemote && route.equals(QUEUE) ? ", source = r" : "";
     }
@@ -420,7 +466,7 @@ final class Scenario {
         return "defaults = " + defaults
                 + "\nlocal.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
                         .formatted(LOCAL_PORT, REMOTE_PORT, remote.replace("HOST", host))
-                + (direct ? OPEN_LISTENER : "")
+                + (direct && host.equals(MAIN_HOST) ? listenerSettings() : "")
                 + fixed.keySet().stream()
                         .filter(route ->
                                 !removed.contains(route) && hostOf(route).equals(host))

@@ -113,7 +113,7 @@ final class SimulatedService implements ActiveConfiguration {
 
         @Override
         public synchronized IntegrationFlowRegistration outbound(String name, IntegrationFlow flow, Object channel) {
-            if (channel instanceof InterceptableChannel sending) {
+            if (channel instanceof InterceptableChannel sending && !name.startsWith(SideBridge.NAME)) {
                 sending.addInterceptor(new InFlightWatch(world.ledger));
             }
             return super.outbound(flowPrefix() + name, flow, channel);
@@ -158,8 +158,7 @@ final class SimulatedService implements ActiveConfiguration {
         InstantSource clock = world.scheduler.clock();
         LongSupplier nanoTime = world.scheduler::nanoTime;
         Engine disk = host.disk.engine(configuration, clock);
-        logs = new ObservedLogs(
-                disk.logs(), host.name, this::unit, world.ledger, world.trace, platform::isAlive, ownership);
+        logs = new ObservedLogs(disk.logs(), host.name, this::unit, world, platform::isAlive, ownership);
         Engine engine = new LeasedEngine(
                 disk,
                 logs,
@@ -178,13 +177,7 @@ final class SimulatedService implements ActiveConfiguration {
             listenerThread = (SimulatedLoop) platform.nextIoThread();
             EventLoop loop = new EventLoop(listenerThread, "queue", "listener", "io", nanoTime, platform);
             listener = new ListenerAssembly(
-                    this::current,
-                    queues,
-                    registry,
-                    engine.catalog(),
-                    network,
-                    loop,
-                    world.pick(List.of(30_000L, 32L << 20)));
+                    this::current, queues, registry, engine.catalog(), network, loop, world.listenerBytes);
             world.consumers.connect(world.wireConsumers.at(this));
         } else if (host.isMain()) {
             world.consumers.connect(queues.subscriptions());
@@ -205,6 +198,11 @@ final class SimulatedService implements ActiveConfiguration {
         }
     }
 
+    /** What the status says about the listener's clients. */
+    String clientProblems() {
+        return listener.clientProblems();
+    }
+
     private int partitions() {
         return configuration.bridges().values().stream()
                 .mapToInt(BridgeSettings::bufferPoolSize)
@@ -213,6 +211,9 @@ final class SimulatedService implements ActiveConfiguration {
 
     /** Shuts down in the order of the Spring phases. */
     void stop() {
+        if (listener != null) {
+            platform.awaitCompletion(listener.closePublishers());
+        }
         queues.quiesce().run();
         bridges.lifecycle().stop();
         queues.lifecycle().stop();

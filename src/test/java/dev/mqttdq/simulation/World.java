@@ -21,6 +21,10 @@ final class World {
     final ModelBroker remote;
     final ModelConsumers consumers;
     final WireConsumers wireConsumers;
+    final SideBridge side = new SideBridge(this);
+
+    /** The listener's memory for publishes. */
+    final long listenerBytes;
 
     /** By route, for those whose source is the listener. */
     final Map<String, ModelDevice> devices = new TreeMap<>();
@@ -52,6 +56,7 @@ final class World {
         consumers =
                 new ModelConsumers(scheduler, ledger, scenario.consumers(), Duration.ofMillis(pick(List.of(1, 200))));
         latency = Duration.ofMillis(pick(List.of(2, 30, 300)));
+        listenerBytes = scenario.isDirect() ? pick(List.of(30_000L, 600_000L, 32L << 20)) : 0;
         wireConsumers = new WireConsumers(scheduler, ledger.reach);
         scenario.routes().stream()
                 .filter(scenario::startsAtListener)
