@@ -7,6 +7,7 @@ import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.login.PasswordAuthenticator.Attempt;
 import dev.mqttdq.login.PasswordAuthenticator.Outcome;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -285,6 +286,9 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         MqttConnectReturnCode code = refusal.code(mqtt5);
         if (code == null) {
             channel.close();
+        } else if (mqtt5) {
+            // The encoder learns the version from the decoder, which a malformed CONNECT does not reach.
+            context.end(channel, Unpooled.wrappedBuffer(new byte[] {0x20, 3, 0, code.byteValue(), 0}));
         } else {
             context.end(channel, MqttMessageBuilders.connAck().returnCode(code).build());
         }

@@ -10,8 +10,11 @@ import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders.ConnectBuilder;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -122,6 +125,18 @@ class ListenerLifeIT {
             assertThat(accepted.connectCode(factoryLogin)).isZero();
             assertThat(fixture.listener().view("", 1).connections().get(0).username())
                     .isNull();
+        }
+    }
+
+    @Test
+    void refusesAMalformedMqtt5ConnectInTheFormatOfMqtt5() throws IOException {
+        fixture.start();
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            socket.setSoTimeout(30_000);
+            // The client ID is not UTF-8.
+            socket.getOutputStream().write(HexFormat.of().parseHex("100e00044d5154540502003c000001ff"));
+
+            assertThat(socket.getInputStream().readAllBytes()).asHexString().isEqualTo("2003008100");
         }
     }
 
