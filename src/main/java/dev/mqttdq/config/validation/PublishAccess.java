@@ -26,23 +26,19 @@ public final class PublishAccess {
 
     /** Why no device can publish to any of these filters, with the remedy; empty if one can. */
     public static Optional<String> obstacle(Listener listener, List<TopicFilter> filters) {
-        return obstacleFor(listener, listener.users().keySet(), filters);
-    }
-
-    /** The same for the running service, which also knows the users whose password variable is not set. */
-    public static Optional<String> obstacle(Configuration configuration, BridgeSettings bridge) {
-        if (!bridge.source().isListener()) {
-            return Optional.empty();
-        }
-        Listener listener = configuration.queues().listener();
         Map<String, Secret> usable = new HashMap<>(listener.users());
-        usable.values()
-                .removeIf(hash -> hash.value().equals(Secret.MASK)
-                        || VariableReference.nameIn(hash.value()).isPresent());
+        usable.values().removeIf(hash -> VariableReference.nameIn(hash.value()).isPresent());
         String unset =
                 usable.size() < listener.users().size() ? "; some users have no password, so set their variables" : "";
-        return obstacleFor(listener, usable.keySet(), bridge.filterTopic().all())
-                .map(cause -> cause + unset);
+        return obstacleFor(listener, usable.keySet(), filters).map(cause -> cause + unset);
+    }
+
+    /** Empty if the bridge has another source. */
+    public static Optional<String> obstacle(Configuration configuration, BridgeSettings bridge) {
+        return bridge.source().isListener()
+                ? obstacle(
+                        configuration.queues().listener(), bridge.filterTopic().all())
+                : Optional.empty();
     }
 
     private static Optional<String> obstacleFor(Listener listener, Set<String> accounts, List<TopicFilter> filters) {
