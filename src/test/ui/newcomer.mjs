@@ -64,7 +64,7 @@ async function followsTheGuide(file) {
 async function publishesWithoutABroker(file) {
   await createQueue('direct', 'listener');
   const [rules, command] = await guide.locator('pre').allInnerTexts();
-  appendFileSync(file, `queues.listener.rules = [${rules}]\n`);
+  appendFileSync(file, `listener.rules = [${rules}]\n`);
   await guide.locator('li').nth(1).waitFor({state: 'detached'});
   execFileSync('sh', ['-c', command.replace('_sub', '_pub').replace(/ -v .*/, ' -t direct/1 -m job')]);
   assert.equal(execFileSync('sh', ['-c', `${command} -C 1 -W 30`], {encoding: 'utf8'}), 'direct/1 job\n');

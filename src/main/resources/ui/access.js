@@ -2,10 +2,12 @@
 
 /** @typedef {{allow: boolean, username?: string, clientid?: string, publish?: boolean, topics: string[]}} Rule */
 /**
- * @typedef {{address?: string, allow_anonymous?: boolean, ssl?: {bundle?: string}, users?: Record<string, string>,
+ * @typedef {{address?: string, allow_anonymous?: boolean, ssl?: {verify?: string}, users?: Record<string, string>,
  *     rules?: Rule[]}} ListenerSettings
  */
 /** @typedef {{username: string, clientid: string}} Account An empty user name is anonymous; an empty ID is any. */
+
+const PLACEHOLDERS = /\$\{(?:username|clientid)\}/g;
 
 /**
  * A client that may subscribe to a queue, and the topic that it has to use.
@@ -14,20 +16,64 @@
  * @param {{name: string, topic_filter: string}} queue
  * @returns {(Account & {topic: string}) | undefined}
  */
-export function allowedConsumer({users = {}, rules = [], allow_anonymous: anonymous}, queue) {
-  const usernames = [...Object.keys(users), ...anonymous ? [''] : []];
+export function allowedConsumer({users = {}, rules = [], allow_anonymous: anonymous, ssl}, queue) {
   const subscribing = rules.filter(rule => !rule.publish);
   for (const topic of topicsOf(queue)) {
-    const matching = subscribing.filter(rule => rule.topics.some(filter => applies(filter, topic, rule.allow)));
-    for (const clientid of new Set(['', ...matching.map(rule => rule.clientid ?? '')])) {
-      const username = usernames.find(name => matching.find(rule =>
-        (rule.username || name) === name && (rule.clientid || clientid) === clientid)?.allow);
-      if (username !== undefined) {
-        return {username, clientid, topic};
+    const filters = subscribing.flatMap(rule => rule.topics);
+    const guessed = filters.flatMap(filter => placeholderValues(filter, topic));
+    const certified = ssl?.verify === 'verify_peer' ? [...guessed, ...subscribing.map(rule => rule.username || 'any')] : [];
+    const usernames = [...Object.keys(users), ...certified, ...anonymous ? [''] : []];
+    const matching = subscribing.filter(rule => rule.topics.some(filter => applies(forAnyClient(filter), topic, rule.allow)));
+    for (const written of new Set(['', ...matching.map(rule => rule.clientid ?? ''), ...guessed])) {
+      const account = usernames.map(username => ({username, clientid: written.replaceAll('${username}', () => username)}))
+        .find(one => matching.find(rule => decides(rule, one, topic))?.allow);
+      if (account) {
+        return {...account, topic};
       }
     }
   }
   return undefined;
+}
+
+/**
+ * @param {Rule} rule
+ * @param {Account} account
+ * @param {string} topic
+ */
+function decides(rule, account, topic) {
+  const filled = (/** @type {string} */ text) =>
+    text.replace(PLACEHOLDERS, found => (found === '${username}' ? account.username : account.clientid) || found);
+  return (!rule.username || filled(rule.username) === account.username) && (!rule.clientid || filled(rule.clientid) === account.clientid)
+    && rule.topics.some(filter => applies(filled(filter), topic, rule.allow));
+}
+
+/** @param {string} filter */
+const forAnyClient = filter => filter.split('/').map(level => level.match(PLACEHOLDERS) ? '+' : level).join('/');
+
+/**
+ * The values with which the placeholders of a filter could match a topic.
+ *
+ * @param {string} filter
+ * @param {string} topic
+ */
+function placeholderValues(filter, topic) {
+  return filter.split('/').flatMap((level, index) => {
+    const [prefix, suffix] = level.split(PLACEHOLDERS);
+    const asked = topic.split('/')[index] ?? '';
+    return suffix === undefined ? [] : [asked.slice(prefix.length, asked.length - suffix.length)];
+  });
+}
+
+/**
+ * The rules for publishing that concern any of these filters.
+ *
+ * @param {ListenerSettings} listener
+ * @param {string[]} filters
+ */
+export function publishRules({rules = []}, filters) {
+  // A common first level lets a leading wildcard match.
+  return rules.filter(rule => rule.publish
+    && rule.topics.some(topic => filters.some(filter => applies(`$/${forAnyClient(topic)}`, `$/${filter}`, false))));
 }
 
 /**
@@ -36,10 +82,8 @@ export function allowedConsumer({users = {}, rules = [], allow_anonymous: anonym
  * @param {ListenerSettings} listener
  * @param {{topic_filter: string}} queue
  */
-export function allowsPublishing({rules = []}, {topic_filter: filter}) {
-  // A common first level lets a leading wildcard match.
-  return rules.some(rule => rule.allow && rule.publish
-    && rule.topics.some(topic => applies(`$/${topic}`, `$/${filter}`, false)));
+export function allowsPublishing(listener, {topic_filter: filter}) {
+  return publishRules(listener, [filter]).some(rule => rule.allow);
 }
 
 /** The subscriptions that consume a queue, the usual one first. @param {{name: string, topic_filter: string}} queue */

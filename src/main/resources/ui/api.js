@@ -70,7 +70,8 @@ export const replay = {
 };
 export const fleet = query => call('GET', `fleet?${new URLSearchParams(query)}`);
 export const removeSite = name => call('DELETE', `fleet?name=${at(name)}`);
-export const listener = search => call('GET', `listener?${new URLSearchParams({search})}`);
+export const listener = (search, limit = 100) => call('GET', `listener?${new URLSearchParams({search, limit})}`);
+export const hash = async password => (await call('POST', 'listener/hash', {body: password})).hash;
 export const countOrphans = bridge => call('GET', `orphans/${at(bridge)}`);
 export const purge = bridge => call('DELETE', `orphans/${at(bridge)}`);
 /** Where the messages of a bridge or queue are. */
@@ -130,5 +131,7 @@ export const testBridge = (bridge, topic) => call('POST', `bridges/${at(bridge)}
 export const verifyBridge = (bridge, topic) => call('POST', `bridges/${at(bridge)}/verify?count=1&topic=${at(topic)}`);
 export const testRemote = (remote, configuration, topic) =>
   call('POST', `remotes/${at(remote)}/test${topic ? `?topic=${at(topic)}` : ''}`, json(configuration));
-export const preview = (configuration, tag) => put('?dry_run=true', configuration, tag);
-export const replace = (configuration, tag) => put('', configuration, tag);
+/** A section that the UI has not loaded keeps its other settings. The listener is loaded, and merging could not remove a user. */
+const merge = configuration => `merge=${!('listener' in configuration)}`;
+export const preview = (configuration, tag) => put(`?dry_run=true&${merge(configuration)}`, configuration, tag);
+export const replace = (configuration, tag) => put(`?${merge(configuration)}`, configuration, tag);

@@ -14,6 +14,7 @@ import {BridgePage} from './bridge.js';
 import {QueuePages} from './queues.js';
 import {useConfiguration} from './configuration.js';
 import {Connections} from './connections.js';
+import {withDeviceAccess} from './devices.js';
 import {Editor} from './editor.js';
 import {Logo, ThemeButton} from './parts.js';
 
@@ -57,9 +58,15 @@ function useFocus(page, name) {
   }, [page, name]);
 }
 
+async function overview() {
+  const found = await api.overview();
+  const bridges = found.bridges.map(bridge => withDeviceAccess(bridge, found.config.warnings));
+  return bridges.every((bridge, index) => bridge === found.bridges[index]) ? found : {...found, bridges};
+}
+
 function App() {
   const [asked, ...place] = useRoute();
-  const {data, error, answered, refresh} = useLive(api.overview, found => bridgeHistory.add(now(), found.bridges), PERIOD);
+  const {data, error, answered, refresh} = useLive(overview, found => bridgeHistory.add(now(), found.bridges), PERIOD);
   const headquarters = Boolean(data?.fleet) && data.bridges.length === 0;
   const page = asked ?? (headquarters && location.hash === '' ? 'fleet' : undefined);
   const troubledSites = useTroubledSites(Boolean(data?.fleet));
@@ -152,7 +159,7 @@ function App() {
           ? html`<${FirstMessage} name=${place[0]} bridge=${data.bridges.find(bridge => bridge.name === place[0])} />`
         : page === 'bridges'
           ? html`<${BridgePage} name=${place[0]} bridge=${data.bridges.find(bridge => bridge.name === place[0])}
-                                track=${bridgeHistory.of(place[0])} act=${act} />`
+                                active=${active} track=${bridgeHistory.of(place[0])} act=${act} />`
           : html`<${Overview} data=${data} active=${active} history=${bridgeHistory} concerns=${[...troubled.bridges, ...troubled.queues]}
                               view=${bridgeView} setView=${setBridgeView} act=${act} />`)}
     </main>
@@ -169,6 +176,7 @@ function ConfigBanner({config: {generation, last_reload: {outcome, problems}}}) 
       <strong>${outcome === 'rejected'
         ? `The new configuration was rejected; generation ${generation} is still active.`
         : 'The new configuration is only partly applied.'}</strong>
+      ${outcome === 'rejected' && html`<span>None of its edits is in effect, so removed users and former passwords still work.</span>`}
       <ul>${problems.map(problem => html`<li key=${problem}><code>${problem}</code></li>`)}</ul>
     </div>`;
 }

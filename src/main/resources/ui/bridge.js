@@ -1,9 +1,10 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {ofBridge, state} from './concerns.js';
+import {DeviceAccess} from './devices.js';
 import {bytes, count, distance, duration, some, words} from './format.js';
 import {waiting} from './history.js';
-import {LOCAL} from './draft.js';
+import {LISTENER, LOCAL} from './draft.js';
 import {Messages} from './messages.js';
 import {Confirm, Fill, StatusGlyph, StatusPill} from './parts.js';
 import {Plots} from './plot.js';
@@ -12,19 +13,21 @@ import {Traffic} from './traffic.js';
 import {SendTest} from './trial.js';
 import {Trouble} from './troubles.js';
 
-export function BridgePage({name, bridge, track, act}) {
+export function BridgePage({name, bridge, active, track, act}) {
   const settings = useSettings(name);
   if (!bridge) {
     return html`
       <${Crumbs} name=${name} />
       <p class="nothing card">Bridge not found.</p>`;
   }
+  const direct = bridge.source === LISTENER && !active?.remotes?.listener;
   return html`
     <${Crumbs} name=${name} />
     <${Head} bridge=${bridge} settings=${settings} act=${act} />
     ${bridge.config_state === 'enabled' && html`
       <${Plots} key=${`${name}-plots`} name=${name} track=${track} load=${api.history.bridge} />
-      <${Counters} bridge=${bridge} />
+      <${Counters} bridge=${bridge} direct=${direct} />
+      ${direct && settings && active && html`<${DeviceAccess} filters=${settings.bridge.filter_topic} settings=${active.queues.listener} />`}
       ${settings && html`<${SendTest} key=${`${name}-test`} name=${name} filters=${settings.bridge.filter_topic} />`}
       <${Traffic} key=${`${name}-traffic`} name=${name} />
       <${Messages} key=${`${name}-messages`} place=${api.messagesOf.bridge(name)} queued=${waiting(bridge)}
@@ -115,7 +118,7 @@ function User({broker: {username}}) {
   return username && html`<span>as user <b>${username}</b></span>`;
 }
 
-function Counters({bridge}) {
+function Counters({bridge, direct}) {
   const figures = [
     ['Accepted', count(bridge.enqueue)],
     ['Published', count(bridge.publish)],
@@ -123,7 +126,8 @@ function Counters({bridge}) {
     ['Backlog', count(waiting(bridge)), false,
       bridge.drained_at ? `drained in ${distance(bridge.drained_at)}` : bridge.full_at && `full in ${distance(bridge.full_at)}`],
     ['Oldest message', bridge.oldest_age_ms > 0 ? duration(bridge.oldest_age_ms) : 'none'],
-    [bridge.source && bridge.source !== LOCAL ? `Source ${bridge.source}` : 'Local broker', bridge.local_connected ? 'subscribed' : 'not subscribed', !bridge.local_connected],
+    direct ? ['Listener', bridge.local_connected ? 'open' : 'closed', !bridge.local_connected]
+      : [bridge.source && bridge.source !== LOCAL ? `Source ${bridge.source}` : 'Local broker', bridge.local_connected ? 'subscribed' : 'not subscribed', !bridge.local_connected],
   ];
   return html`
     <dl class="card figures">

@@ -1,6 +1,6 @@
 import {useCallback, useEffect, useMemo, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
-import {LOCAL, SECTIONS, fieldsOf, itemWithoutDefaults, submitted, withV2Defaults, withoutDefaults} from './draft.js';
+import {LISTENER, LOCAL, SECTIONS, fieldsOf, itemWithoutDefaults, submitted, withV2Defaults, withoutDefaults} from './draft.js';
 
 /** How long somebody pauses before the service is asked what it thinks of the draft. */
 const PAUSE = 400;
@@ -14,6 +14,7 @@ export async function read() {
   const tree = withoutDefaults(shown, schema);
   return {
     isV2: shown.defaults === 'v2', isEmpty: Object.keys({...shown.remotes, ...shown.queues?.declare}).length === 0,
+    listener: shown.queues?.listener ?? {},
     schema, tree, readOnly: shown.read_only ?? null, base: {tag, generation: shown.generation, source: shown.source, tree},
   };
 }
@@ -33,7 +34,7 @@ export function useConfiguration(open) {
   const load = useCallback(async () => {
     try {
       const found = await read();
-      const tree = {local: itemWithoutDefaults(await api.localBroker(), LOCAL, fieldsOf(found.schema, LOCAL)), ...found.tree};
+      const tree = {local: itemWithoutDefaults(await api.localBroker(), LOCAL, fieldsOf(found.schema, LOCAL)), ...found.tree, listener: found.listener};
       setState({...NOTHING, ...found, tree, base: {...found.base, tree}});
     } catch (failure) {
       setState(before => ({...before, failure: failure.message}));
@@ -105,8 +106,14 @@ export function useConfiguration(open) {
 export function parse(text) {
   const tree = JSON.parse(text);
   const isObject = value => value !== null && typeof value === 'object' && !Array.isArray(value);
-  if (tree?.local !== undefined && !isObject(tree.local)) {
-    throw new Error('Expected an object "local".');
+  for (const section of [LOCAL, LISTENER]) {
+    if (tree?.[section] !== undefined && !isObject(tree[section])) {
+      throw new Error(`Expected an object "${section}".`);
+    }
+  }
+  const rules = tree?.listener?.rules ?? [];
+  if (!Array.isArray(rules) || !rules.every(isObject)) {
+    throw new Error('Expected a list "listener.rules" with an object for each rule.');
   }
   for (const section of Object.keys(SECTIONS)) {
     if (!isObject(tree?.[section]) || !Object.values(tree[section]).every(isObject)) {

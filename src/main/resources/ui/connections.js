@@ -1,6 +1,7 @@
 // The clients of this instance's listener.
-import {html, useRef} from './vendor/preact-htm.js';
+import {html, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
+import {portsOf} from './devices.js';
 import {count, moment, rate, some} from './format.js';
 import {useLive} from './live.js';
 
@@ -12,15 +13,24 @@ import {useLive} from './live.js';
  */
 /**
  * @typedef {{port?: number, problem?: string, connection_count: number, refused_publishes: number, last_refusal?: Refusal,
- *     connections: Connection[]}} Listener
+ *     connections: Connection[], tls_port?: number, refused_logins: RefusedLogin[]}} Listener
  */
+/** @typedef {{at: string, username?: string, address: string, reason: string, count: number}} RefusedLogin */
+
+const PAGE = 100;
+const MAX_ROWS = 1_000;
 
 export function Connections() {
   const search = useRef('');
+  const limit = useRef(PAGE);
   /** @type {{data: ?Listener, error: ?Error, refresh: () => void}} */
-  const {data: listener, error, refresh} = useLive(() => api.listener(search.current), () => {}, 2_000);
+  const {data: listener, error, refresh} = useLive(() => api.listener(search.current, limit.current), () => {}, 2_000);
   const find = (/** @type {{target: HTMLInputElement}} */ event) => {
     search.current = event.target.value.trim();
+    refresh();
+  };
+  const showMore = () => {
+    limit.current += PAGE;
     refresh();
   };
   if (!listener) {
@@ -29,38 +39,68 @@ export function Connections() {
   const {port, problem, connections, connection_count: all, last_refusal: refusal} = listener;
   return html`
     <section class="card head">
-      <div class="title"><h1 tabindex="-1">Clients</h1></div>
-      ${problem && html`<p class="reason error" role="alert">The listener is closed: ${problem}</p>`}
+      <div class="title"><h1 tabindex="-1">Clients</h1><span class="spacer"></span>
+        <a class="button change" href="#/config/listener">Users and rules</a></div>
+      ${problem && html`<p class="reason error" role="alert">${port ? 'A port' : 'The listener'} is closed: ${problem}</p>`}
       ${!port && !problem && html`
         <p class="muted">The listener is closed. Unless it is disabled, it opens with the first message queue, or the first bridge
           with <code>source = listener</code>.</p>`}
-      ${port && html`<p class="muted">Port ${port}: ${some(all, 'connection')}, ${some(listener.refused_publishes, 'refused message')}</p>`}
+      ${port && html`<p class="muted">Port ${portsOf(listener)}: ${some(all, 'connection')}, ${some(listener.refused_publishes, 'refused message')}</p>`}
       ${refusal && html`<${LastRefusal} refusal=${refusal} />`}
     </section>
+    ${listener.refused_logins.length > 0 && html`<${RefusedLogins} logins=${listener.refused_logins} />`}
     ${port && html`
       <div class="filters">
         <input type="search" placeholder="Search by client ID or user  ( / )" aria-label="Find a client" onInput=${find} />
         ${connections.length < all && html`<span class="muted">Showing ${count(connections.length)} of ${count(all)}</span>`}
       </div>`}
-    ${connections.map(connection => html`<${Client} key=${connection.address} connection=${connection} />`)}`;
+    ${connections.length > 0 && html`
+      <div class="card">
+        <table class="compact" aria-label="Connected clients">
+          <thead><tr>
+            <th>Client ID</th><th>User</th><th class="optional">Address</th><th class="amount">Published</th>
+            <th class="amount optional">Unstored</th><th class="amount optional">Consumed</th><th class="optional">Subscriptions</th>
+          </tr></thead>
+          ${connections.map(connection => html`<${Client} key=${connection.address} connection=${connection} />`)}
+        </table>
+      </div>`}
+    ${connections.length === limit.current && limit.current < Math.min(all, MAX_ROWS) && html`
+      <p class="filters more"><button onClick=${showMore}>Show more</button></p>`}`;
 }
 
 /** @param {{connection: Connection}} props */
 function Client({connection}) {
-  const fields = [
-    ['User', connection.username ?? 'anonymous'],
-    ['Address', connection.address],
-    ['Published', `${count(connection.published)} (${rate(connection.publish_rate)}/s)`],
-    ['Waiting for storage', `${count(connection.unstored)}${connection.throttled ? ', throttled' : ''}`],
-    ['Consumed', `${count(connection.consumed)} (${rate(connection.consume_rate)}/s)`],
-    ['Subscriptions', connection.subscriptions.join(', ') || 'none'],
-  ];
+  const refusal = connection.last_refusal;
   return html`
-    <section class="card settings client">
-      <h2>${connection.clientid}</h2>
-      <dl class="fields">${fields.map(([label, value]) => html`<div key=${label}><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>
-      ${connection.last_refusal && html`<${LastRefusal} refusal=${connection.last_refusal} />`}
-    </section>`;
+    <tbody class="client">
+      <tr>
+        <th scope="row">${connection.clientid} ${connection.throttled && html`<span class="pill partial">throttled</span>`}</th>
+        <td>${connection.username ?? 'anonymous'}</td>
+        <td class="optional">${connection.address}</td>
+        <td class="amount">${count(connection.published)} <span class="muted">(${rate(connection.publish_rate)}/s)</span></td>
+        <td class="amount optional">${count(connection.unstored)}</td>
+        <td class="amount optional">${count(connection.consumed)} <span class="muted">(${rate(connection.consume_rate)}/s)</span></td>
+        <td class="optional">${connection.subscriptions.join(', ')}</td>
+      </tr>
+      ${refusal && html`<tr><td colspan="3" class="refusal">${moment(refusal.at)}, ${refusal.topic && `${refusal.topic}: `}${refusal.reason}</td></tr>`}
+    </tbody>`;
+}
+
+/** @param {{logins: RefusedLogin[]}} props */
+function RefusedLogins({logins}) {
+  const [initiallyOpen] = useState(logins.length <= 5);
+  return html`
+    <details class="card settings logins" open=${initiallyOpen}>
+      <summary><h2>Refused logins</h2> <span class="muted">the latest at ${moment(logins[0].at)}</span></summary>
+      <table class="compact" aria-label="Refused logins">
+        <thead><tr><th>User</th><th>Address</th><th>Reason</th><th class="amount optional">Attempts</th><th class="optional">Latest</th></tr></thead>
+        ${logins.map(login => html`
+          <tbody><tr>
+            <td>${login.username}</td><td>${login.address}</td><td>${login.reason}</td>
+            <td class="amount optional">${count(login.count)}</td><td class="optional">${moment(login.at)}</td>
+          </tr></tbody>`)}
+      </table>
+    </details>`;
 }
 
 /** @param {{refusal: Refusal}} props */

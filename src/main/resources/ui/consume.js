@@ -23,7 +23,7 @@ export function ConsumerGuide({queue, settings, source}) {
   }
   const allowed = allowedConsumer(settings, queue);
   const [user] = Object.keys(settings.users ?? {});
-  const needsUser = !user && !settings.allow_anonymous;
+  const needsUser = !user && !settings.allow_anonymous && settings.ssl?.verify !== 'verify_peer';
   const consumer = allowed ?? {username: needsUser ? NEW_USER : user ?? '', clientid: '', topic: topicsOf(queue)[0]};
   const needsRule = !allowed && !(needsUser && allowedConsumer({...settings, users: {[NEW_USER]: ''}}, queue));
   const rules = needsRule ? [rule(consumer.username, consumer.topic, false)] : [];
@@ -37,15 +37,15 @@ export function ConsumerGuide({queue, settings, source}) {
         ${needsUser && html`
           <li>Hash a password.<pre>echo 'PASSWORD' | mqtt-dq hash</pre></li>
           <li>Add a user with that hash to <code>${source}</code>. These lines are HOCON, and need no restart.
-            <pre>queues.listener.users.${NEW_USER} = "HASH"</pre></li>`}
+            <pre>listener.users.${NEW_USER} = "HASH"</pre></li>`}
         ${rules.length > 0 && html`<${RuleStep} rules=${rules} settings=${settings} source=${source} />`}
         ${listener.port ? html`
-          <li>Subscribe at mqtt-dq's listener, on port ${listener.port}. This removes the messages that it prints.
-            <pre>${command(consumer, settings, listener.port)}</pre></li>` : html`
-          <li>The listener is closed: ${listener.problem ?? 'check queues.listener.enabled'}.</li>`}
+          <li>Subscribe at mqtt-dq's listener, on port ${listener.tls_port ?? listener.port}. This removes the messages that it prints.
+            <pre>${command(consumer, settings, listener)}</pre></li>` : html`
+          <li>The listener is closed: ${listener.problem ?? 'check listener.enabled'}.</li>`}
       </ol>
       ${queue.source === 'listener' && html`<p>Publishers connect to the same port.</p>`}
-      <p class="muted">If nothing arrives, <a href="#/clients">Clients</a> shows subscriptions and refusals.</p>
+      <p class="muted">If nothing arrives, <a href="#/clients">Clients</a> shows subscriptions and refusals. Users and rules also have a <a href="#/config/listener">form</a>.</p>
     </section>`;
 }
 
@@ -64,21 +64,21 @@ function RuleStep({rules, settings, source}) {
   const several = rules.length > 1;
   const text = rules.join(',\n  ');
   return settings.rules?.length
-    ? html`<li>Put ${several ? 'these rules' : 'this rule'} first in <code>queues.listener.rules</code>, in <code>${source}</code>.<pre>${text}</pre></li>`
-    : html`<li>Add ${several ? 'these ACL rules' : 'an ACL rule'} to <code>${source}</code>.<pre>queues.listener.rules = [${text}]</pre></li>`;
+    ? html`<li>Put ${several ? 'these rules' : 'this rule'} first in <code>listener.rules</code>, in <code>${source}</code>.<pre>${text}</pre></li>`
+    : html`<li>Add ${several ? 'these ACL rules' : 'an ACL rule'} to <code>${source}</code>.<pre>listener.rules = [${text}]</pre></li>`;
 }
 
 /**
  * @param {{username: string, clientid: string, topic: string}} consumer
  * @param {ListenerSettings} settings
- * @param {number} port
+ * @param {import('./connections.js').Listener} listener
  */
-function command({username, clientid, topic}, {address, ssl}, port) {
+function command({username, clientid, topic}, {address, ssl}, {port, tls_port: tls}) {
   const host = address && !/^[0.:]+$/.test(address) ? address : location.hostname.replace(/[[\]]/g, '');
   return [
-    `mosquitto_sub -h ${shellQuoted(host)} -p ${port}`,
-    ssl?.bundle && '--cafile CA_FILE',
-    username && `-u ${shellQuoted(username)} -P 'PASSWORD'`,
+    `mosquitto_sub -h ${shellQuoted(host)} -p ${tls ?? port}`,
+    tls && '--cafile CA_FILE',
+    tls && ssl?.verify === 'verify_peer' ? '--cert CERT_FILE --key KEY_FILE' : username && `-u ${shellQuoted(username)} -P 'PASSWORD'`,
     clientid && `-i ${shellQuoted(clientid)}`,
     `-q 1 -v -t ${shellQuoted(topic)}`,
   ].filter(part => part).join(' ');

@@ -7,11 +7,16 @@ export const MASK = '******';
 /** What the local broker is called where remotes are named. */
 export const LOCAL = 'local';
 
+export const LISTENER = 'listener';
+
 /** Remotes first: they are few, and bridges need them. */
 export const SECTIONS = {remotes: 'remote', bridges: 'bridge'};
 
 /** What can be set on the items of a section, in the schema's order: [{key: 'queue.sync', group: 'queue', spec, required}]. */
 export function fieldsOf(schema, section) {
+  if (section === LISTENER) {
+    return leaves(schema.properties.queues.properties.listener, '').filter(({key}) => key !== 'users' && key !== 'rules');
+  }
   return leaves(section === LOCAL ? schema.properties.local : schema.properties[section].additionalProperties, '');
 }
 
@@ -91,7 +96,10 @@ export function itemWithoutDefaults(item, name, fields) {
 }
 
 /** What is sent for a draft. The service keeps the file's local section if none is sent, and treats an empty one as none. */
-export function submitted({local, ...others}, saved) {
+export function submitted({local, listener, ...others}, saved) {
+  if (listener !== undefined && JSON.stringify(listener) !== JSON.stringify(saved.listener)) {
+    others.listener = listener;
+  }
   const isKept = local === undefined || JSON.stringify(local) === JSON.stringify(saved.local);
   return isKept ? others : {...others, local: {server: 'localhost:1883', ...local}};
 }
@@ -123,12 +131,15 @@ export function blank(tree, section) {
 /** [section, name] of what a problem's key stands for; null where it is nothing that has a form. */
 export function placeOf(problem) {
   const [section, name] = problem.key.split('.');
+  if (section === 'queues' && name === LISTENER) {
+    return [LISTENER, LISTENER];
+  }
   return section === LOCAL ? [LOCAL, LOCAL] : section in SECTIONS && name ? [section, name] : null;
 }
 
 /** The problems of one item by the field's key; '' for the item itself. */
 export function problemsOf(problems, section, name) {
-  const path = section === LOCAL ? LOCAL : `${section}.${name}`;
+  const path = section === LOCAL ? LOCAL : section === LISTENER ? 'queues.listener' : `${section}.${name}`;
   return new Map(problems
     .filter(({key}) => key === path || key.startsWith(`${path}.`))
     .map(({key, allowed}) => [key.slice(path.length + 1), allowed]));

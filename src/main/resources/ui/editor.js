@@ -47,6 +47,7 @@ export function Editor({place: [section, name], config, current, bridges, done})
   if (!base) {
     return html`<p class="loading">${failure ?? 'Loading the configuration …'}</p>`;
   }
+  const users = Object.entries(tree.listener?.users ?? {}).filter(([user, hash]) => hash !== base.tree.listener.users?.[user]).map(([user]) => user);
   return html`
     <${Head} base=${base} section=${section} broken=${broken} />
     <${Banners} config=${config} current=${current} />
@@ -68,7 +69,7 @@ export function Editor({place: [section, name], config, current, bridges, done})
     <${Confirm} open=${Boolean(plan)} title="Review changes" danger=${plan?.disabled.length > 0}
                 action=${plan?.disabled.length > 0 ? 'Save and purge' : 'Save'}
                 onClose=${() => setPlanned(null)} onConfirm=${save}>
-      ${plan && html`<${Plan} change=${plan} bridges=${bridges} source=${base.source} />`}
+      ${plan && html`<${Plan} change=${plan} bridges=${bridges} source=${base.source} users=${users} />`}
     <//>`;
 }
 
@@ -131,11 +132,12 @@ function TextForm({config: {tree, readOnly, edit}, broken, setBroken}) {
     <textarea class=${`card text ${broken ? 'bad' : ''}`} aria-label="The configuration as JSON" aria-invalid=${broken !== null}
               spellcheck=${false} readOnly=${readOnly !== null} onInput=${read}
               value=${isAsTyped ? typed.text : JSON.stringify(tree, null, 2)} />
-    <p class="hint">JSON. Omitted settings use their defaults. ****** keeps the current secret.</p>`;
+    <p class="hint">JSON. Omitted settings use their defaults, but a section that you add, such as notify, keeps its other settings unless you also
+      change the listener. ****** keeps the current secret.</p>`;
 }
 
 /** What the service would do, for those who decide. */
-function Plan({change, bridges, source}) {
+function Plan({change, bridges, source, users = []}) {
   const purged = change.disabled.map(name => {
     const bridge = bridges.find(one => one.name === name);
     return `${name} (${some(bridge ? waiting(bridge) : 0, 'message')})`;
@@ -148,6 +150,8 @@ function Plan({change, bridges, source}) {
     ['Rebuild', change.rebuilt, 'reconnects and keeps its backlog'],
     ['Reconfigure', change.reconfigured, 'without reconnecting'],
     ['Remove', without(change.removed, Object.values(change.renamed)), 'the queue stays on disk, as an orphan'],
+    ['Set the password of', users, 'connections with a former password are closed'],
+    ['Remove the settings', change.removed_settings ?? [], 'they are deleted from the file'],
     ['Purge the queue of', purged, 'disabling a bridge deletes its backlog'],
   ].filter(([, bridges]) => bridges.length > 0);
   return html`

@@ -11,6 +11,7 @@ const START = {
   'ssl.cacertfile': '', 'ssl.certfile': '', 'ssl.keyfile': '',
   bridge: 'to-cloud', filter_topic: '', remote_topic: '${topic}',
   local_server: '', local_username: '', local_password: '',
+  direct: false, device_username: '', device_password: '', device_address: '127.0.0.1', device_certfile: '', device_keyfile: '',
 };
 
 /** Sites that share a client ID disconnect each other. Short enough for MQTT 3.1.1's 23 characters, also in a cluster. */
@@ -23,6 +24,28 @@ const SOURCE = [
   ['local_username', 'Local user name', 'Leave empty for anonymous access'],
   ['local_password', 'Local password', 'Not shown again after saving', {type: 'password', autocomplete: 'new-password'}],
 ];
+
+const DEVICE = [
+  ['device_username', 'Device user name', 'The first device; add the others later under Configuration', {required: true, pattern: '[^\\/+#$]+'}],
+  ['device_password', 'Device password', 'Only its hash is saved', {required: true, type: 'password', autocomplete: 'new-password'}],
+  ['device_address', 'Listen address', "This machine's address on the devices' network, or 0.0.0.0 in a container; 127.0.0.1 accepts only local programs", {required: true}],
+  ['device_certfile', 'Listener certificate', 'Path of a PEM file; without one, passwords are sent in plain text'],
+  ['device_keyfile', 'Listener key', 'Path of the unencrypted PEM key of that certificate'],
+];
+
+/** Gives each device its own level below a filter such as devices/#. */
+const ownTopics = filter => filter.includes('+') ? filter.replace('+', () => '${username}') : filter.replace('#', () => '${username}/#');
+
+/** The listener's settings with the first device and its rule. */
+async function withDevice(listener, values) {
+  const files = Object.entries({certfile: values.device_certfile.trim(), keyfile: values.device_keyfile.trim()}).filter(([, path]) => path);
+  return {
+    ...listener, address: values.device_address.trim(),
+    ...files.length > 0 && {ssl: {...listener.ssl, ...Object.fromEntries(files)}},
+    users: {...listener.users, [values.device_username.trim()]: await api.hash(values.device_password)},
+    rules: [...listener.rules ?? [], {allow: true, publish: true, topics: [ownTopics(values.filter_topic)]}],
+  };
+}
 
 const NAME = {required: true, pattern: '[A-Za-z0-9_\\-]+'};
 
@@ -39,7 +62,7 @@ const CERTIFICATES = [
   ['ssl.keyfile', 'Client key', 'Path of the unencrypted PEM key of that certificate'],
 ];
 const BRIDGE = [
-  ['filter_topic', 'Topics', 'Topic filter at the local broker, such as devices/#', {required: true}],
+  ['filter_topic', 'Topics', 'Topic filter of the messages to forward, such as devices/#', {required: true}],
   ['remote_topic', 'Remote topic', '${topic} is the original topic; site-1/${topic} adds a prefix', {required: true}],
   ['bridge', 'Name', 'A name for this bridge', NAME],
 ];
@@ -68,11 +91,12 @@ function filled({tree, defaults}, {remote, server, username, password, tls, brid
     ...ssl && {ssl: tls ? withCertificates(ssl, source) : ssl},
   });
   const local = Object.entries(source).filter(([key, value]) => key.startsWith('local_') && value).map(([key, value]) => [key.replace('local_', ''), value]);
-  if (local.length > 0) {
+  if (local.length > 0 && !source.direct) {
     next.local = Object.fromEntries(local);
   }
   return withItem({...next, defaults}, 'bridges', bridge, {
     remote, filter_topic: filter_topic || 'mqtt-dq/test', remote_topic, proto_ver: version,
+    ...source.direct && {source: 'listener'},
     ...defaults === 'v1' && {clientid_prefix: CLIENT_ID_PREFIX, max_inflight: 'auto'},
   });
 }
@@ -84,7 +108,9 @@ export function FirstRun() {
   const [refusal, setRefusal] = useState(null);
   useEffect(() => {
     read().then(found => {
-      setValues(begun(found.tree));
+      const {address, rules = []} = found.listener;
+      // A listener that is in use keeps its interfaces.
+      setValues({...begun(found.tree), device_address: address ?? (rules.length > 0 ? '0.0.0.0' : START.device_address)});
       setConfig(found);
     }, setRefusal);
   }, []);
@@ -115,7 +141,8 @@ export function FirstRun() {
     try {
       const connection = untested ? {ok: true, version: 'v5'} : await negotiate();
       if (connection.ok) {
-        await send(api.replace, connection.version);
+        const devices = values.direct && {listener: await withDevice(config.listener, values)};
+        await send((tree, tag) => api.replace({...tree, ...devices}, tag), connection.version);
         location.hash = `#/first/${values.bridge}`;
         return;
       }
@@ -156,15 +183,23 @@ export function FirstRun() {
         <${Steps} result=${result} />
       </fieldset>
       <fieldset class="card">
-        <legend>2. Local broker</legend>
-        <p class="muted">Leave these empty to keep the current settings. Otherwise they replace the file's local section.</p>
-        <div class="form">${fields(SOURCE)}</div>
-        <button type="button" disabled=${!values.server || localResult?.running} onClick=${testLocal}>Test local connection</button>
-        <${Steps} result=${localResult} />
+        <legend>2. Devices publish to</legend>
+        ${[[false, 'A broker at this site: for ready-made firmware, QoS 0, and devices that subscribe'],
+          [true, 'mqtt-dq directly: for devices that use QoS 1 and resend after a reconnect']].map(([direct, label]) => html`
+          <label class="switch source">
+            <input type="radio" name="source" checked=${values.direct === direct} onChange=${() => setValues({...values, direct})} /> ${label}
+          </label>`)}
+        ${values.direct ? html`<div class="form">${fields(DEVICE)}</div>` : html`
+          <p class="muted">Leave these empty to keep the current settings. Otherwise they replace the file's local section.</p>
+          <div class="form">${fields(SOURCE)}</div>
+          <button type="button" disabled=${!values.server || localResult?.running} onClick=${testLocal}>Test local connection</button>
+          <${Steps} result=${localResult} />`}
       </fieldset>
       <fieldset class="card">
         <legend>3. Bridge</legend>
         <div class="form">${fields(BRIDGE)}</div>
+        ${values.direct && values.filter_topic && html`
+          <p class="hint">Each device may publish to <code>${ownTopics(values.filter_topic)}</code>, on port ${config.listener.port}.</p>`}
       </fieldset>
       ${failed && html`
         <p class="banner bad" role="alert">Nothing was saved, because the connection to the remote failed.</p>

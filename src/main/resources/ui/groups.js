@@ -41,6 +41,18 @@ const BROKER = {
   ],
 };
 
+/** @type {Layout} */
+const LISTENER = {
+  main: {
+    address: ['Listen address', "This machine's address on the devices' network. Leave empty for all interfaces."],
+    port: ['Port', 'Uses TLS if there is a certificate and no separate TLS port.'],
+    'ssl.certfile': ['Certificate', "Path of a PEM file on the service's machine. Without one, passwords are sent in plain text."],
+    'ssl.keyfile': ['Private key', 'Path of the unencrypted PEM key of that certificate.'],
+    allow_anonymous: ['Anonymous clients', 'Accepts clients without a user name. The ACL rules still apply.'],
+  },
+  groups: [['TLS port and client certificates', /^ssl\./]],
+};
+
 const OTHERS = 'Other settings';
 
 /**
@@ -49,7 +61,7 @@ const OTHERS = 'Other settings';
  * @returns {{main: Field[], groups: [string, Field[]][]}} every field exactly once
  */
 export function arrange(section, fields) {
-  const {main, groups} = section === 'bridges' ? BRIDGE : BROKER;
+  const {main, groups} = {bridges: BRIDGE, listener: LISTENER}[section] ?? BROKER;
   const titleOf = (/** @type {Field} */ {key}) => groups.find(([, keys]) => keys.test(key))?.[0] ?? OTHERS;
   const rest = fields.filter(({key}) => !(key in main));
   /** @type {[string, Field[]][]} */

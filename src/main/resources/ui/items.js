@@ -1,16 +1,20 @@
 import {html, useEffect, useMemo, useState} from './vendor/preact-htm.js';
-import {LOCAL, SECTIONS, blank, fieldsOf, placeOf, problemsOf, renamed, submitted, withItem, withoutItem} from './draft.js';
+import {LISTENER, LOCAL, SECTIONS, blank, fieldsOf, placeOf, problemsOf, renamed, submitted, withItem, withoutItem} from './draft.js';
 import {ItemForm} from './form.js';
+import {ListenerForm} from './listenerform.js';
 import {Confirm, NameDialog} from './parts.js';
 import {Trial} from './trial.js';
 
+/** The sections without named items. */
+const SINGLE = {[LOCAL]: 'Local broker', [LISTENER]: 'Listener'};
+
 /** Where an item is edited. */
-export const address = (section, name) => section === LOCAL ? '#/config/local' : `#/config/${section}/${encodeURIComponent(name)}`;
+export const address = (section, name) => section in SINGLE ? `#/config/${section}` : `#/config/${section}/${encodeURIComponent(name)}`;
 const titled = word => word[0].toUpperCase() + word.slice(1);
 
 /** All bridges and remotes, and the form of one. */
 export function Forms({section, name, config: {schema, base, tree, problems, readOnly, edit}}) {
-  const item = section === LOCAL ? tree.local ?? base.tree.local : tree[section]?.[name];
+  const item = section in SINGLE ? tree[section] ?? base.tree[section] : tree[section]?.[name];
   const fields = useMemo(() => item && fieldsOf(schema, section), [schema, section, item === undefined]);
   return html`
     <div class=${`editor ${item ? 'chosen' : ''}`}>
@@ -26,6 +30,9 @@ export function Forms({section, name, config: {schema, base, tree, problems, rea
           <${ItemForm} section=${LOCAL} name=${LOCAL} item=${item} before=${base.tree.local} fields=${fields} remotes=${[]}
                        problems=${problemsOf(problems, LOCAL)} readOnly=${readOnly !== null} onChange=${local => edit({...tree, local})} />
           <${Trial} name=${LOCAL} base=${base} tree=${tree} />`
+        : section === LISTENER ? html`
+          <${ListenerForm} schema=${schema} listener=${item} before=${base.tree.listener} problems=${problems}
+                           readOnly=${readOnly !== null} onChange=${listener => edit({...tree, listener})} />`
         : item ? html`
           <${ItemHead} key=${`${section}.${name}`} section=${section} name=${name} base=${base} tree=${tree} readOnly=${readOnly} edit=${edit} />
           <${ItemForm} section=${section} name=${name} item=${item} before=${base.tree[section][name]} fields=${fields}
@@ -52,13 +59,14 @@ function Items({chosen, base, tree, problems, readOnly, edit}) {
     <aside class="card items">
       <input type="search" placeholder="Find  ( / )" aria-label="Find a bridge or remote by name" value=${search}
              onInput=${event => setSearch(event.target.value)} />
-      <section aria-label="Local broker">
-        <a href=${address(LOCAL)} aria-current=${chosen === address(LOCAL) ? 'page' : undefined}>
-          <span class="name">Local broker</span>
-          ${troubled.has(`${LOCAL}.${LOCAL}`) ? html`<span class="pill error">invalid</span>`
-            : LOCAL in submitted(tree, base.tree) && html`<span class="pill partial">changed</span>`}
-        </a>
-      </section>
+      ${Object.entries(SINGLE).map(([section, title]) => html`
+        <section key=${section} aria-label=${title}>
+          <a href=${address(section)} aria-current=${chosen === address(section) ? 'page' : undefined}>
+            <span class="name">${title}</span>
+            ${troubled.has(`${section}.${section}`) ? html`<span class="pill error">invalid</span>`
+              : section in submitted(tree, base.tree) && html`<span class="pill partial">changed</span>`}
+          </a>
+        </section>`)}
       ${Object.entries(SECTIONS).map(([section, one]) => html`
         <section key=${section} aria-label=${titled(section)}>
           <header>

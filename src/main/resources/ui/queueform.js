@@ -3,6 +3,7 @@ import * as api from './api.js';
 
 /** Fields that stay text also where that looks like a number. */
 const TEXTS = ['name', 'topic_filter', 'key_expression', 'priority_expression', 'dead_letter_queue', 'source'];
+const MAIN = /^(name|topic_filter|source|is_lastvalue|key_expression)$/;
 const STRATEGIES = ['random', 'round_robin', 'least_inflight'];
 
 /** What can be set; `once` only while the queue is made, `lastvalue` only where it is a last-value queue. */
@@ -48,16 +49,22 @@ export function QueueForm({queue, onClose, onSaved}) {
     }
   };
   const fields = FIELDS.filter(field => !(existing && field.once) && !(field.lastvalue && !values.is_lastvalue));
+  const inputs = members => html`
+    <div class="form">
+      ${members.map(field => html`
+        <${Input} key=${field.key} field=${field} value=${values[field.key]}
+                  onChange=${value => setValues({...values, [field.key]: value})} />`)}
+    </div>`;
   return html`
     <dialog ref=${dialog} class="wide" onClose=${onClose} aria-label=${existing ? `Edit ${queue.name}` : 'New queue'}>
       <form onSubmit=${save}>
         <h2>${existing ? `Edit ${queue.name}` : 'New queue'}</h2>
         ${problem && html`<p class="problem" role="alert">${problem}</p>`}
-        <div class="form">
-          ${fields.map(field => html`
-            <${Input} key=${field.key} field=${field} value=${values[field.key]}
-                      onChange=${value => setValues({...values, [field.key]: value})} />`)}
-        </div>
+        ${inputs(fields.filter(({key}) => MAIN.test(key)))}
+        <details open=${existing || Boolean(problem)}>
+          <summary>Limits, dispatching and dead letters</summary>
+          ${inputs(fields.filter(({key}) => !MAIN.test(key)))}
+        </details>
         <div class="actions">
           <button type="button" class="plain" onClick=${() => dialog.current.close()}>Cancel</button>
           <button class="primary" disabled=${saving}>${saving ? 'Saving …' : existing ? 'Save' : 'Create queue'}</button>
@@ -77,7 +84,7 @@ function Input({field: {key, kind, choices, required, hint}, value, onChange}) {
                                       onChange=${event => onChange(event.target.checked)} /></span>`
         : kind === 'choice' ? html`
           <select ...${common} value=${value} onChange=${event => onChange(event.target.value)}>
-            ${choices.map(choice => html`<option key=${choice}>${choice}</option>`)}
+            ${choices.map(choice => html`<option key=${choice} value=${choice}>${choice}</option>`)}
           </select>`
         : html`
           <input ...${common} type="text" required=${required} autocomplete="off" autocapitalize="off"

@@ -57,27 +57,18 @@ class ApiDocumentsTest {
     private static final Pattern TABLE = Pattern.compile("(?s)(<!-- series -->\n).*?(<!-- /series -->)");
     private static final String OTHERS = "Everything else";
 
-    private static final Map<Class<?>, String> SCHEMAS = Map.of(
-            BridgeSnapshot.class,
-            "BridgeDetail",
-            BufferSnapshot.class,
-            "BufferDetail",
-            ConnectorSnapshot.class,
-            "ConnectorDetail",
-            QueueStats.class,
-            "QueueStats",
-            BatchStats.class,
-            "BatchStats",
-            SourceWarning.class,
-            "SourceWarning",
-            BridgeSnapshot.Losing.class,
-            "Losing",
-            ListenerView.class,
-            "Listener",
-            ListenerView.Connection.class,
-            "ListenerConnection",
-            ListenerView.LastRefusal.class,
-            "ListenerRefusal");
+    private static final Map<Class<?>, String> SCHEMAS = Map.ofEntries(
+            Map.entry(BridgeSnapshot.class, "BridgeDetail"),
+            Map.entry(BufferSnapshot.class, "BufferDetail"),
+            Map.entry(ConnectorSnapshot.class, "ConnectorDetail"),
+            Map.entry(QueueStats.class, "QueueStats"),
+            Map.entry(BatchStats.class, "BatchStats"),
+            Map.entry(SourceWarning.class, "SourceWarning"),
+            Map.entry(BridgeSnapshot.Losing.class, "Losing"),
+            Map.entry(ListenerView.class, "Listener"),
+            Map.entry(ListenerView.Connection.class, "ListenerConnection"),
+            Map.entry(ListenerView.LastRefusal.class, "ListenerRefusal"),
+            Map.entry(ListenerView.RefusedLogin.class, "RefusedLogin"));
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
     private static final ObjectWriter PRETTY = JSON.writer()

@@ -11,6 +11,7 @@ import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationWriter;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.validation.PublishAccess;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.message.Printable;
@@ -155,6 +156,10 @@ class ConnectionTestController {
         if (settings == null) {
             throw new UnknownBridgeException(bridge);
         }
+        PublishAccess.obstacle(configuration, settings).ifPresent(cause -> {
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST, "No device can publish to this bridge, because " + cause);
+        });
         BrokerSettings source = sourceOf(settings);
         Route way = way(configuration, settings, topic);
         ConnectionSettings session =

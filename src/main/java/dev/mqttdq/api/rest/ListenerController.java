@@ -4,12 +4,20 @@ import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.response.ListenerView;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
+import org.springframework.security.crypto.bcrypt.BCryptPasswordEncoder;
 import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
 
 /** The listener of this instance. */
 @RestController
@@ -17,6 +25,7 @@ import org.springframework.web.bind.annotation.RestController;
 class ListenerController {
 
     private static final int DEFAULT_LIMIT = 100;
+    private static final int BCRYPT_MAX_BYTES = 72;
 
     private final QueueListener listener;
 
@@ -29,5 +38,16 @@ class ListenerController {
             @RequestParam(defaultValue = "") String search, @RequestParam(required = false) @Nullable String limit) {
         return PluginApi.json(
                 listener.view(search, Paging.asked(limit, DEFAULT_LIMIT, null).limit()));
+    }
+
+    /** Lets the web UI put a user into the configuration without its password. */
+    @PostMapping("/listener/hash")
+    ResponseEntity<Map<String, String>> hash(InputStream body) throws IOException {
+        String password = new String(body.readNBytes(BCRYPT_MAX_BYTES + 1), StandardCharsets.UTF_8);
+        if (password.isEmpty() || password.getBytes(StandardCharsets.UTF_8).length > BCRYPT_MAX_BYTES) {
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST, "The password must have 1 to " + BCRYPT_MAX_BYTES + " bytes");
+        }
+        return PluginApi.json(Map.of("hash", "{bcrypt}" + new BCryptPasswordEncoder().encode(password)));
     }
 }

@@ -137,6 +137,9 @@ public record BrokerSettings(
         if (isListener()) {
             return "the listener";
         }
+        if (certificates != null) {
+            return "the instance's listener";
+        }
         return isLocal() ? "the local broker" : "remote '" + name + "'";
     }
 
