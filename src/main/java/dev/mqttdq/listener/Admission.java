@@ -60,10 +60,6 @@ final class Admission {
     private boolean polling;
     private int skippedPolls;
 
-    Admission(Limits limits, ListenerReports reports, MeterRegistry meters) {
-        this(limits, reports, meters, () -> 0);
-    }
-
     /** @param passwordBacklog the number of queued password checks */
     Admission(Limits limits, ListenerReports reports, MeterRegistry meters, IntSupplier passwordBacklog) {
         this.limits = limits;
