@@ -12,6 +12,7 @@ import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttVersion;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 
@@ -119,6 +121,7 @@ class ListenerTlsIT {
         fixture.bundles.updateBundle(
                 "queues", bundle(new KeyPairFiles(directory.resolve("no.crt"), directory.resolve("no.key"))));
 
+        await().until(() -> !fixture.listener().certificates().unusable().isEmpty());
         assertThat(names()).contains("old.example");
     }
 
@@ -135,6 +138,20 @@ class ListenerTlsIT {
         await().atMost(ListenerFixture.PATIENCE).until(() -> Ports.accepts(port));
         await().atMost(ListenerFixture.PATIENCE)
                 .until(() -> fixture.listener().problem().isEmpty());
+    }
+
+    @Test
+    void aTrustStoreInTheBundleOnlyCausesAWarning() throws IOException {
+        KeyStore keys = bundle(authority.issue("localhost")).getStores().getKeyStore();
+        fixture.bundles.registerBundle("queues", SslBundle.of(SslStoreBundle.of(keys, null, keys)));
+        fixture.start();
+        try (WireClient client = new WireClient(connect())) {
+            assertThat(client.connectCode(connect -> connect.clientId("c"))).isZero();
+        }
+        assertThat(fixture.listener().certificates().warnings())
+                .singleElement()
+                .asString()
+                .contains("verify_peer");
     }
 
     private String names() throws IOException {

@@ -88,14 +88,17 @@ class SecuredDevicesIT {
             assertConfined(overTls(PASSWORD), "pump-7", "fan-2");
             assertThat(publish("-p " + tlsPort + " " + PASSWORD, "pump-7")).isNotEmpty();
             awaitRefusal("does not use TLS");
+            assertThat(publish("-p " + service.port() + " " + PASSWORD, "pump-7"))
+                    .isNotEmpty();
 
             renewsAndRejectsWithoutDisconnecting();
             requiresCertificates();
 
             assertThat(verify().path("outcome").asString()).isEqualTo("verified");
-            assertThat(received.awaitSize(3).arrivals())
+            assertThat(received.awaitSize(4).arrivals())
                     .extracting(Arrival::topic)
-                    .containsExactlyInAnyOrder("devices/pump-7/t", "devices/pump-7/t", "devices/fan-2/t");
+                    .containsExactlyInAnyOrder(
+                            "devices/pump-7/t", "devices/pump-7/t", "devices/pump-7/t", "devices/fan-2/t");
         }
         assertThat(service.log()).doesNotContain("s3cret", "733363726574", "report this bug");
     }
@@ -105,6 +108,9 @@ class SecuredDevicesIT {
                 ServerSocket taken = new ServerSocket(0)) {
             assertThat(device.connectCode(connect -> connect.clientId("c")
                             .keepAlive(0)
+                            .willFlag(true)
+                            .willTopic("devices/pump-7/t")
+                            .willMessage(new byte[] {1})
                             .username("pump-7")
                             .password("s3cret-of-pump".getBytes(StandardCharsets.UTF_8))))
                     .isZero();
