@@ -71,7 +71,7 @@ export const replay = {
 export const fleet = query => call('GET', `fleet?${new URLSearchParams(query)}`);
 export const removeSite = name => call('DELETE', `fleet?name=${at(name)}`);
 export const listener = (search, limit = 100) => call('GET', `listener?${new URLSearchParams({search, limit})}`);
-export const hash = async password => (await call('POST', 'listener/hash', {body: password})).hash;
+export const hash = async password => (await call('POST', 'listener/hash', json({password}))).hash;
 export const countOrphans = bridge => call('GET', `orphans/${at(bridge)}`);
 export const purge = bridge => call('DELETE', `orphans/${at(bridge)}`);
 /** Where the messages of a bridge or queue are. */

@@ -305,6 +305,9 @@ class OpenApiTest {
             queues.create(FakeQueues.queue("test", "a"));
             String path = operation[1].replaceAll("\\{\\w+}", "test");
             String body = described.endsWith("/queues") ? "{\"name\":\"new\",\"topic_filter\":\"a\"}" : "{}";
+            if (described.endsWith("/hash")) {
+                body = "{\"password\":\"a\"}";
+            }
 
             http.send(operation[0], base(operation[1]) + path + "?dry_run=true&name=test&to=new&topic=a", body);
 

@@ -18,6 +18,8 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The listener of this instance. */
 @RestController
@@ -26,6 +28,7 @@ class ListenerController {
 
     private static final int DEFAULT_LIMIT = 100;
     private static final int BCRYPT_MAX_BYTES = 72;
+    private static final int MAX_BODY_BYTES = 4096;
 
     private final QueueListener listener;
 
@@ -43,11 +46,24 @@ class ListenerController {
     /** Lets the web UI put a user into the configuration without its password. */
     @PostMapping("/listener/hash")
     ResponseEntity<Map<String, String>> hash(InputStream body) throws IOException {
-        String password = new String(body.readNBytes(BCRYPT_MAX_BYTES + 1), StandardCharsets.UTF_8);
+        String password = passwordIn(body.readNBytes(MAX_BODY_BYTES));
         if (password.isEmpty() || password.getBytes(StandardCharsets.UTF_8).length > BCRYPT_MAX_BYTES) {
             throw new ResponseStatusException(
                     HttpStatus.BAD_REQUEST, "The password must have 1 to " + BCRYPT_MAX_BYTES + " bytes");
         }
         return PluginApi.json(Map.of("hash", "{bcrypt}" + new BCryptPasswordEncoder().encode(password)));
+    }
+
+    private static String passwordIn(byte[] body) {
+        try {
+            return JsonMapper.shared()
+                    .readTree(body)
+                    .path("password")
+                    .stringValueOpt()
+                    .orElse("");
+        } catch (JacksonException e) {
+            // The parser's message would quote the password.
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "Expected JSON with the text field password");
+        }
     }
 }
