@@ -42,6 +42,12 @@ enum Launch {
                 StandardCopyOption.REPLACE_EXISTING,
                 StandardCopyOption.COPY_ATTRIBUTES);
         Files.copy(PACKAGED, INSTALLED.resolve("mqtt-dq.jar"), StandardCopyOption.REPLACE_EXISTING);
+        ProcessBuilder build = new ProcessBuilder(launcher.toString(), "build-archive").inheritIO();
+        build.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        build.environment().put("MQTT_DQ_CACHE_DIR", INSTALLED.resolve("cache").toString());
+        if (build.start().onExit().join().exitValue() != 0) {
+            throw new IOException("the launcher built no class-data archive");
+        }
         return service.program(List.of(launcher.toString()))
                 .env("JAVA_HOME", System.getProperty("java.home"))
                 .env("MQTT_DQ_CACHE_DIR", INSTALLED.resolve("cache").toString())

@@ -36,6 +36,10 @@ class LauncherTest {
         Files.copy(Path.of("packaging/mqtt-dq"), directory.resolve("my app/bin/mqtt-dq"));
         Files.writeString(directory.resolve("my app/mqtt-dq.jar"), "first");
         installJava("17.0.1", "echo classes > mqtt-dq.jsa");
+        // The launcher's minute passes quickly, but only for a service that stays.
+        Path sleep = Files.writeString(
+                directory.resolve("java/bin/sleep"), "#!/bin/sh\n[ -n \"$AWAIT\" ] || /bin/sleep 0.05\n");
+        Files.setPosixFilePermissions(sleep, PosixFilePermissions.fromString("rwx------"));
     }
 
     private void installJava(String version, String training) throws IOException {
@@ -45,7 +49,9 @@ class LauncherTest {
                   -Xinternalversion) echo %s ;;
                   *extract*) for last; do :; done; /bin/mkdir "$last" ;;
                   *ArchiveClassesAtExit*) %s ;;
-                  *) echo "java $*" ;;
+                  *) echo "java $*"
+                     # As a service does, it outlives the build.
+                     [ -z "$AWAIT" ] || timeout 30 sh -c 'until [ -s "$CACHE_DIRECTORY"/*/stamp ]; do sleep; done' ;;
                 esac
                 """.formatted(version, training));
         Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
@@ -57,6 +63,7 @@ class LauncherTest {
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().retainAll(List.of("PATH"));
+        builder.environment().put("PATH", directory.resolve("java/bin") + ":" + System.getenv("PATH"));
         builder.environment().put("JAVA_HOME", directory.resolve("java").toString());
         builder.environment()
                 .put("CACHE_DIRECTORY", directory.resolve("my cache").toString());
@@ -67,16 +74,33 @@ class LauncherTest {
         return output;
     }
 
+    private static void assumeSpareMemory() {
+        long memory = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getTotalMemorySize();
+        assumeTrue(memory > 2L << 30, "this machine is small");
+    }
+
+    @Test
+    void startsAtOnceAndBuildsTheArchiveBesideTheService() throws IOException {
+        assumeSpareMemory();
+        assertThat(launch(Map.of("AWAIT", "stamp"))).contains(BUILDING).doesNotContain("SharedArchiveFile");
+
+        assertThat(launch(Map.of()))
+                .contains("-XX:SharedArchiveFile=" + directory.resolve("my cache"))
+                .doesNotContain(BUILDING);
+    }
+
     @Test
     void buildsTheArchiveOnceAndAgainWhenJavaOrTheJarChanges() throws IOException {
-        assertThat(launch(Map.of())).contains(BUILDING, "-XX:SharedArchiveFile=" + directory.resolve("my cache"));
-        assertThat(launch(Map.of())).contains("-XX:SharedArchiveFile=").doesNotContain(BUILDING);
+        assertThat(launch(Map.of(), "build-archive")).contains(BUILDING);
+        assertThat(launch(Map.of(), "build-archive")).isEmpty();
 
         installJava("17.0.2", "echo classes > mqtt-dq.jsa");
-        assertThat(launch(Map.of())).contains(BUILDING);
+        assertThat(launch(Map.of())).doesNotContain("SharedArchiveFile", BUILDING);
+        assertThat(launch(Map.of(), "build-archive")).contains(BUILDING);
 
         Files.writeString(directory.resolve("my app/mqtt-dq.jar"), "other");
-        assertThat(launch(Map.of())).contains(BUILDING);
+        assertThat(launch(Map.of())).doesNotContain("SharedArchiveFile", BUILDING);
+        assertThat(launch(Map.of(), "build-archive")).contains(BUILDING);
     }
 
     @Test
@@ -87,7 +111,8 @@ class LauncherTest {
                 .contains(plain, "without a class-data archive");
 
         installJava("17.0.1", "exit 1");
-        assertThat(launch(Map.of())).contains(BUILDING, plain).doesNotContain("SharedArchiveFile");
+        assumeSpareMemory();
+        assertThat(launch(Map.of("AWAIT", "stamp"))).contains(BUILDING, plain).doesNotContain("SharedArchiveFile");
         assertThat(launch(Map.of())).contains(plain).doesNotContain(BUILDING);
     }
 
@@ -104,8 +129,7 @@ class LauncherTest {
                 .contains("-XX:MaxRAMPercentage=26 ")
                 .doesNotContain("TieredStopAtLevel", "Serial", "-Xmn");
 
-        long memory = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getTotalMemorySize();
-        assumeTrue(memory > 2L << 30, "this machine is small");
+        assumeSpareMemory();
         assertThat(launch(Map.of())).doesNotContain("TieredStopAtLevel");
     }
 

@@ -74,6 +74,7 @@ class PackagesIT {
         assertHasManualAndMonitoring("my apps/mqtt-dq");
         assertThat(run(127, "JAVA_HOME=$PWD/none mqtt-dq version")).contains("Install Java 17");
 
+        run(0, "env HOME=\"$PWD\" mqtt-dq build-archive");
         // With -Xshare:on, Java refuses to start if it cannot use the archive.
         importStartAndVerify("bridges.conf", "env HOME=\"$PWD\" JAVA_OPTIONS=-Xshare:on mqtt-dq --config=bridges.conf");
         run(0, "test -s .cache/mqtt-dq-*/app/mqtt-dq.jsa");
