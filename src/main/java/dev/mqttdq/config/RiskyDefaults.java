@@ -7,7 +7,7 @@ import dev.mqttdq.config.value.Defaults;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Names the defaults of v1 that a configuration relies on and that v2 replaces. */
+/** Names the defaults of v1 that a configuration relies on and that v2 replaces, and settings with a hidden cost. */
 final class RiskyDefaults {
 
     private final Configuration configuration;
@@ -25,7 +25,17 @@ final class RiskyDefaults {
                     .forEach(found::check);
             found.check(configuration.queues());
         }
+        configuration.listenerBridges().forEach(found::explainCommitInterval);
         return found.notes.stream().distinct().toList();
+    }
+
+    private void explainCommitInterval(BridgeSettings bridge) {
+        long millis = bridge.queue().commitInterval().toMillis();
+        if (millis > 0) {
+            notes.add("bridges." + bridge.name() + ".queue.commit_interval delays each PUBACK by up to " + millis
+                    + " ms while several devices publish, so a device that awaits it may send only one message in that time;"
+                    + " remove it if devices must send faster");
+        }
     }
 
     private void check(BridgeSettings bridge) {

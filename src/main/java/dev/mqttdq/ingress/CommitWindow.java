@@ -11,6 +11,9 @@ import java.util.function.Consumer;
  *
  * <p>A broker stops sending at its in-flight limit, and drops messages once its queue behind that limit is full. It does not announce the
  * limit. The window therefore closes early whenever messages are unacknowledged and the next one is overdue.
+ *
+ * <p>A wait that ends with a single message has saved no write. After each such wait in a row, twice as many single
+ * messages pass at once, so a publisher that awaits each acknowledgement keeps its speed.
  */
 final class CommitWindow {
 
@@ -32,6 +35,9 @@ final class CommitWindow {
     /** A larger batch would save no further writes. */
     private static final long MAX_BYTES = 128 * 1024;
 
+    /** Bounds the writes that are not saved when a lone publisher gets company. */
+    private static final int MAX_SKIPPED_WAITS = 64;
+
     private static final long NEVER = Long.MAX_VALUE;
 
     private final TaskLoop loop;
@@ -48,6 +54,11 @@ final class CommitWindow {
     private int previouslyUnacknowledged;
     private long committedAt;
     private long timerAt = NEVER;
+
+    /** How many single messages pass between two waits, and how many of them are left. */
+    private int skippedWaits;
+
+    private int skipsLeft;
 
     /** @param output receives the messages in order, and must not block */
     CommitWindow(TaskLoop loop, int receiveMaximum, Consumer<List<Arrival>> output) {
@@ -97,6 +108,7 @@ final class CommitWindow {
         long now = loop.nanoTime();
         long wait = waitNanos(now);
         if (wait <= 0) {
+            updateSkips();
             List<Arrival> batch = held;
             held = new ArrayList<>();
             heldBytes = 0;
@@ -111,6 +123,18 @@ final class CommitWindow {
         }
     }
 
+    private void updateSkips() {
+        if (held.size() > 1) {
+            skippedWaits = 0;
+            skipsLeft = 0;
+        } else if (skipsLeft > 0) {
+            skipsLeft--;
+        } else {
+            skippedWaits = Math.min(MAX_SKIPPED_WAITS, Math.max(1, 2 * skippedWaits));
+            skipsLeft = skippedWaits;
+        }
+    }
+
     private synchronized void timerExpired(long at) {
         if (at == timerAt) {
             timerAt = NEVER;
@@ -119,11 +143,11 @@ final class CommitWindow {
     }
 
     private long waitNanos(long now) {
-        if (heldBytes >= MAX_BYTES || unacknowledged >= receiveMaximum) {
+        if (heldBytes >= MAX_BYTES || unacknowledged >= receiveMaximum || (skipsLeft > 0 && held.size() == 1)) {
             return 0;
         }
         long rest = intervalNanos - (now - openedAt);
-        return unacknowledged == 0 ? rest : Math.min(rest, patienceNanos() - (now - lastUnacknowledgedAt));
+        return unacknowledged == 0 ? rest : Math.min(rest, overdueAfterNanos() - (now - lastUnacknowledgedAt));
     }
 
     /** A smaller limit than the common one shows as a count that is reached again right after each commit. */
@@ -135,9 +159,9 @@ final class CommitWindow {
     }
 
     /** How long after the last message the next one is overdue. */
-    private long patienceNanos() {
+    private long overdueAfterNanos() {
         if (unacknowledged == 1) {
-            return isLikelyAtLimit() ? firstUnacknowledgedAt - committedAt : MAX_SILENCE_NANOS;
+            return isLikelyAtLimit() ? 2 * (firstUnacknowledgedAt - committedAt) : MAX_SILENCE_NANOS;
         }
         long gaps = OVERDUE_GAPS * (lastUnacknowledgedAt - firstUnacknowledgedAt) / (unacknowledged - 1);
         return Math.min(MAX_SILENCE_NANOS, isLikelyAtLimit() ? gaps : Math.max(MIN_SILENCE_NANOS, gaps));

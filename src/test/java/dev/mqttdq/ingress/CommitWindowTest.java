@@ -125,6 +125,29 @@ class CommitWindowTest {
         assertThat(longestQueue).as("mosquitto drops messages beyond 1,000").isLessThan(1_000);
     }
 
+    @ParameterizedTest
+    @CsvSource({"10", "150"})
+    void aPublisherThatAwaitsEachAcknowledgementKeepsItsSpeed(int roundTripMillis) {
+        limit = 1;
+        fsync = Duration.ofMillis(roundTripMillis);
+        publish(2_000);
+        run();
+
+        assertThat(Duration.ofNanos(now)).isLessThan(fsync.multipliedBy(2_300));
+    }
+
+    @Test
+    void collectsAgainWhenALonePublisherGetsCompany() {
+        limit = 1;
+        publish(500);
+        run();
+        commits.clear();
+        limit = UNLIMITED;
+        publishEvenly(100);
+
+        assertThat(commits).hasSizeLessThan(70 + SECONDS);
+    }
+
     @Test
     void commitsOncePerLongIntervalWhileTheSourceKeepsSending() {
         window.setInterval(Duration.ofSeconds(10));
