@@ -12,6 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
 
 /** Many MQTT 3.1.1 publishers on one thread, which leaves the processors to what a benchmark measures. */
 final class PublisherSwarm implements AutoCloseable {
@@ -31,9 +33,10 @@ final class PublisherSwarm implements AutoCloseable {
         long sent;
         long receivedBytes;
         long goal;
+        long sentAtNanos;
 
-        Client(int port, int number) throws IOException {
-            topic = ("devices/" + number).getBytes(StandardCharsets.US_ASCII);
+        Client(int port, int number, String name) throws IOException {
+            topic = name.getBytes(StandardCharsets.US_ASCII);
             socket = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
                     .setOption(StandardSocketOptions.TCP_NODELAY, true);
             buffer.clear()
@@ -56,6 +59,7 @@ final class PublisherSwarm implements AutoCloseable {
                         .putShort((short) (sent % 65_535 + 1))
                         .put(new byte[PAYLOAD_BYTES]);
             }
+            sentAtNanos = System.nanoTime();
             for (buffer.flip(); buffer.hasRemaining(); ) {
                 socket.write(buffer);
             }
@@ -63,13 +67,22 @@ final class PublisherSwarm implements AutoCloseable {
     }
 
     PublisherSwarm(int port, int size) throws IOException {
+        this(port, size, number -> "devices/" + number);
+    }
+
+    PublisherSwarm(int port, int size, IntFunction<String> topics) throws IOException {
         for (int i = 0; i < size; i++) {
-            clients.add(new Client(port, i));
+            clients.add(new Client(port, i, topics.apply(i)));
         }
     }
 
     /** Each client publishes this many QoS 1 messages. Returns when all are acknowledged. */
     void publish(int messages, int window) throws IOException {
+        publish(messages, window, nanos -> {});
+    }
+
+    /** @param latencies receives the nanoseconds until each PUBACK, if the window is 1 */
+    void publish(int messages, int window, LongConsumer latencies) throws IOException {
         for (Client client : clients) {
             client.goal += messages;
             client.fill(window);
@@ -86,6 +99,7 @@ final class PublisherSwarm implements AutoCloseable {
                 if (bytes < 0) {
                     throw new IOException("the server closed a connection");
                 }
+                latencies.accept(System.nanoTime() - client.sentAtNanos);
                 missing -= bytes;
                 client.receivedBytes += bytes;
                 client.fill(window);
