@@ -76,6 +76,14 @@ public interface PartitionLog {
     /** The preferred maximum size of one append. */
     long maxBatchBytes();
 
+    /**
+     * Waits for another partition's fsync, if an append would have to wait for it anyway. Returns whether it has waited.
+     * The messages that arrived meanwhile can then join the batch.
+     */
+    default boolean awaitFlush() {
+        return false;
+    }
+
     /** Stores all messages or none, and completes with the size of each record. */
     CompletableFuture<int[]> append(List<Append> batch);
 

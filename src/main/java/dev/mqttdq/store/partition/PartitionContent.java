@@ -190,6 +190,11 @@ final class PartitionContent {
         }
     }
 
+    /** See {@link PartitionLog#awaitFlush}. */
+    boolean awaitFlush() {
+        return log.awaitFlush();
+    }
+
     long endOffset() {
         return log.endOffset();
     }

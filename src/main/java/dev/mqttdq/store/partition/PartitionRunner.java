@@ -56,6 +56,7 @@ final class PartitionRunner {
                 if (!runRequests(Math.min(wait, linger)) && wait > linger && tryPark(wait - linger)) {
                     return;
                 }
+                worker.ifOpen(this::collectDuringFlush);
                 worker.work();
                 if (context.threads().isSaturated()) {
                     // A busy partition must not starve those that wait for a thread.
@@ -72,6 +73,12 @@ final class PartitionRunner {
         thread = null;
         context.stalls().idle();
         finished.complete(null);
+    }
+
+    private void collectDuringFlush(PartitionContent content) {
+        if (!worker.appends().isEmpty() && content.awaitFlush()) {
+            runRequests(0);
+        }
     }
 
     /** Returns whether any request arrived in time. A method of its own, so that no message stays reachable during the next wait. */

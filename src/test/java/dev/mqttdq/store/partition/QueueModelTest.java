@@ -3,6 +3,7 @@ package dev.mqttdq.store.partition;
 import static dev.mqttdq.store.QueueFixture.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.store.PartitionSettings;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.util.FileSystemUtils;
 
 /** Random sequences of requests, restarts and crashes, each held against a map in memory. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -60,7 +63,7 @@ class QueueModelTest {
     void behavesLikeAMapInMemory(long seed) throws IOException {
         Random random = new Random(seed);
         Model model = new Model();
-        Path directory = Files.createDirectory(base.resolve("0"));
+        Path directory = Files.createDirectories(base.resolve("bridge/0"));
         QueueFixture queue = QueueFixture.open(directory, SETTINGS);
         try {
             for (int step = 0; step < STEPS; step++) {
@@ -128,11 +131,12 @@ class QueueModelTest {
     /** The state that a crash would leave once all that ended is recorded: a copy of the files of an open queue. */
     private Path crash(QueueFixture queue, Model model, Path directory) {
         awaitRecorded(queue, model);
-        Path copy = base.resolve(
-                Integer.toString(1 + Integer.parseInt(directory.getFileName().toString())));
-        queue.whileItStandsStill(() -> QueueFixture.copy(directory, copy));
+        Path bridge = Objects.requireNonNull(directory.getParent());
+        Path copy = Path.of(bridge + "+");
+        queue.whileItStandsStill(() -> assertThatCode(() -> FileSystemUtils.copyRecursively(bridge, copy))
+                .doesNotThrowAnyException());
         queue.close();
-        return copy;
+        return copy.resolve("0");
     }
 
     private static void holdAgainst(QueueFixture queue, Model model) {

@@ -49,8 +49,8 @@ public final class JournalFile {
     private final JournalPages pages = new JournalPages();
     private final List<Member> members = new ArrayList<>();
 
-    /** Held during an fsync, and taken before the monitor. Members keep writing meanwhile, and share the next fsync. */
-    private final Object syncing = new Object();
+    /** Its lock is taken before the monitor. Members keep writing during an fsync, and share the next one. */
+    private final GroupCommit commits;
 
     /** Null before the first write, and after a failure. */
     private @Nullable FileChannel channel;
@@ -86,6 +86,7 @@ public final class JournalFile {
         this.disk = disk;
         capacity = Math.toIntExact(Math.max(1, maxBytes / STEP_BYTES) * (STEP_BYTES / PAGE_BYTES));
         this.linger = linger;
+        commits = new GroupCommit(linger.time(), System::nanoTime);
     }
 
     /** @param wakeUp runs on any thread when the member becomes {@linkplain Member#isCrowded crowded}, and must not block */
@@ -138,13 +139,18 @@ public final class JournalFile {
         /**
          * Makes its entries durable.
          *
-         * @param wait whether to wait briefly for the batches of other members
+         * @param wait whether the other members probably get a batch at the same moment, as at the end of a commit interval
          */
         void sync(boolean wait) {
             if (wait && !linger.time().isZero()) {
                 awaitOthers(this);
             }
-            force(this);
+            commits.commit(this, this::isSynced, JournalFile.this::force);
+        }
+
+        /** See {@link GroupCommit#awaitFlush}. */
+        boolean awaitFlush() {
+            return commits.awaitFlush(this);
         }
 
         boolean isSynced() {
@@ -162,6 +168,13 @@ public final class JournalFile {
             return mustRelease(batchesFrom);
         }
 
+        /** Whether it will soon have to release its batches. */
+        boolean hasAgingBatches() {
+            synchronized (JournalFile.this) {
+                return batchesFrom != UNPINNED && head - batchesFrom >= capacity - capacity / 4;
+            }
+        }
+
         boolean mustReleaseCheckpoints() {
             return mustRelease(checkpointsFrom);
         }
@@ -170,7 +183,7 @@ public final class JournalFile {
             return checkpointsFrom != UNPINNED;
         }
 
-        /** Its batches are in a segment. */
+        /** Its batches are in a segment, or durably settled. */
         void releaseBatches() {
             change(() -> batchesFrom = UNPINNED);
         }
@@ -334,30 +347,26 @@ public final class JournalFile {
         }
     }
 
-    private void force(Member member) {
-        synchronized (syncing) {
-            FileChannel open;
-            synchronized (this) {
-                if (member.lastWrite <= synced) {
-                    return;
-                }
-                open = requireWorking();
-                pages.closePage();
-                sealed = written;
-                notifyAll();
-            }
-            try {
-                open.force(false);
-            } catch (IOException e) {
-                fail(e);
-                throw DiskErrors.of("cannot write", file, e);
-            }
-            synchronized (this) {
-                // Linux reports a failed write only once, perhaps to another thread.
-                requireWorking();
-                synced = sealed;
-                syncedAtMillis = clock.millis();
-            }
+    /** Runs on one thread at a time. */
+    private void force() {
+        FileChannel open;
+        synchronized (this) {
+            open = requireWorking();
+            pages.closePage();
+            sealed = written;
+            notifyAll();
+        }
+        try {
+            open.force(false);
+        } catch (IOException e) {
+            fail(e);
+            throw DiskErrors.of("cannot write", file, e);
+        }
+        synchronized (this) {
+            // Linux reports a failed write only once, perhaps to another thread.
+            requireWorking();
+            synced = sealed;
+            syncedAtMillis = clock.millis();
         }
     }
 

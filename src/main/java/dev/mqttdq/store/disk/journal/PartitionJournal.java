@@ -49,6 +49,7 @@ public final class PartitionJournal {
     private long unsyncedCount;
     private long unsyncedSinceMillis;
     private long recordedEnd;
+    private boolean hasCommitInterval;
 
     /**
      * @param settled the partition's live view
@@ -73,6 +74,15 @@ public final class PartitionJournal {
         journaled = new SettledOffsets(0);
     }
 
+    public void configure(PartitionSettings settings) {
+        hasCommitInterval = !settings.commitInterval().isZero();
+    }
+
+    /** See {@link GroupCommit#awaitFlush}. */
+    public boolean awaitFlush() {
+        return journal != null && journal.awaitFlush();
+    }
+
     public void inheritBatches() {
         inheritsBatches = true;
     }
@@ -95,7 +105,7 @@ public final class PartitionJournal {
                 ? addRecent(member, batch.firstOffset(), entry)
                 : member.add(List.of(entry));
         if (written && sync) {
-            member.sync(true);
+            member.sync(hasCommitInterval);
         }
         return written;
     }
@@ -108,7 +118,7 @@ public final class PartitionJournal {
         return journal;
     }
 
-    /** All batches are in a segment now. */
+    /** All batches are in a segment now, or settled in the settled store. */
     public void releaseBatches() {
         inheritsBatches = false;
         if (journal != null) {
@@ -204,6 +214,11 @@ public final class PartitionJournal {
     /** Whether the batches should move to a segment. Inherited ones do once they force checkpoints past the journal. */
     public boolean mustReleaseBatches() {
         return journal == null ? inheritsBatches && saved : journal.isCrowded() && journal.mustReleaseBatches();
+    }
+
+    /** Whether the ring will soon reach the oldest batch. */
+    public boolean hasAgingBatches() {
+        return journal != null && journal.hasAgingBatches();
     }
 
     /** Frees the pages of old checkpoints if necessary, preferably by repeating them as one. */

@@ -16,7 +16,7 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The journals that the current partitions of a bridge share under {@code queue.commit_interval}, so that one commit costs one fsync.
+ * The journals that the current partitions of a bridge share, so that one commit costs one fsync.
  *
  * <p>After a crash, each partition reads its entries from the {@link LeftoverJournal} in place, so opening writes nothing and depends on
  * no other partition. The file is deleted when all have released it. Until then, there is no new shared journal. Thread-safe.
@@ -154,14 +154,19 @@ public final class SharedJournals {
             holdsLeftover = false;
         }
 
-        /** See {@link JournalFile#join}. Null while a leftover journal occupies the file. */
-        public JournalFile.@Nullable Member join(Runnable wakeUp) {
+        /**
+         * See {@link JournalFile#join}. Null while a leftover journal occupies the file.
+         *
+         * @param partitionBytes the size that a new journal gets for each partition
+         */
+        public JournalFile.@Nullable Member join(long partitionBytes, Runnable wakeUp) {
             synchronized (slot) {
                 if (!slot.holders.isEmpty()) {
                     return null;
                 }
                 if (slot.journal == null) {
-                    slot.journal = new JournalFile(leftover.file(), disk, maxBytes, linger, clock);
+                    long bytes = Math.min(maxBytes, partitionBytes * slot.openPartitions);
+                    slot.journal = new JournalFile(leftover.file(), disk, bytes, linger, clock);
                 }
                 return slot.journal.join(index(partition), wakeUp);
             }

@@ -92,6 +92,7 @@ final class DiskLog implements PartitionLog {
             settled = state.settled();
             journal = new PartitionJournal(
                     directory, store, settled, state.endOffset(), clock, share, () -> joinJournal(wakeUp));
+            journal.configure(settings);
             segments = new Segments(directory, settled, journal);
             recovery.open(segments);
         } catch (RuntimeException | OutOfMemoryError e) {
@@ -104,9 +105,10 @@ final class DiskLog implements PartitionLog {
     }
 
     private JournalFile.@Nullable Member joinJournal(Runnable wakeUp) {
-        if (share != null && !settings.commitInterval().isZero()) {
-            return share.join(wakeUp);
+        if (share != null) {
+            return share.join(journalBytes(), wakeUp);
         }
+        // A message queue, dead letters, kept copies, or a former partition.
         return new JournalFile(directory.journal(), directory.disk(), journalBytes(), JournalFile.Linger.NONE, clock)
                 .join(0, () -> {});
     }
@@ -169,7 +171,13 @@ final class DiskLog implements PartitionLog {
     @Override
     public void reconfigure(PartitionSettings next) {
         settings = next;
+        journal.configure(next);
         compactionDue = true;
+    }
+
+    @Override
+    public boolean awaitFlush() {
+        return journal.awaitFlush();
     }
 
     @Override

@@ -26,7 +26,7 @@ public final class DiskLogStore implements LogStore {
 
     /** The maximum sizes of a segment, whatever its settings, and of a shared journal. Lower ones make a test reach them. */
     record Sizes(long segmentBytes, long sharedJournalBytes) {
-        static final Sizes DEFAULT = new Sizes(Long.MAX_VALUE, 2L * 1024 * 1024);
+        static final Sizes DEFAULT = new Sizes(Long.MAX_VALUE, 4L * 1024 * 1024);
     }
 
     private final Disk disk;

@@ -219,6 +219,7 @@ public final class Segments {
         long bytes = messages.stream().mapToLong(Append::bound).sum();
         int[] sizes = new int[messages.size()];
         try {
+            discardSettledJournalOnly(sync);
             Block open = journalOnly == null ? null : journalOnly.journalOnlyRecords();
             long allBytes = bytes + (open == null ? 0 : open.length());
             Segment target = allBytes < journalOnlyBytes ? appendToJournal(open, messages, now, sizes, sync) : null;
@@ -236,6 +237,24 @@ public final class Segments {
             abandonTail(e);
             throw e;
         }
+    }
+
+    /** At a low rate, messages are delivered long before the journal needs their pages, and so need no segment. */
+    private void discardSettledJournalOnly(boolean sync) {
+        Segment delivered = journalOnly;
+        if (delivered == null
+                || delivered.left().messages() > 0
+                || (tail != null && tail.left().messages() > 0)
+                || !journal.hasAgingBatches()) {
+            return;
+        }
+        // After a crash, the discarded records must not look lost.
+        journal.save(endOffset, sync);
+        // The active segment cannot continue behind a gap.
+        sealTail();
+        remove(delivered);
+        journalOnly = null;
+        journal.releaseBatches();
     }
 
     private void abandonTail(Throwable failure) {

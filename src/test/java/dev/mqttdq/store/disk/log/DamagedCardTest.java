@@ -16,6 +16,7 @@ import dev.mqttdq.store.disk.file.DiskCatalog;
 import dev.mqttdq.store.disk.file.PartitionDirectory;
 import dev.mqttdq.store.disk.file.UnreadablePages;
 import dev.mqttdq.store.disk.journal.JournalPages;
+import dev.mqttdq.store.disk.journal.SharedJournals;
 import dev.mqttdq.store.disk.layout.QueueLayout;
 import dev.mqttdq.store.disk.log.SimulatedDisk.Overwrite;
 import dev.mqttdq.store.engine.LogStore;
@@ -160,7 +161,7 @@ class DamagedCardTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {DirectoryMarker.FILE, PartitionDirectory.JOURNAL})
+    @ValueSource(strings = {DirectoryMarker.FILE, "../" + SharedJournals.FILE})
     void anUnreadablePageOfAnotherFileCostsAtMostItsMessage(String file) throws IOException {
         PartitionLog killed = open();
         for (int i = 0; i < 5; i++) {
@@ -170,10 +171,10 @@ class DamagedCardTest {
         disk.endProcess();
         killed.close();
         disk.reboot();
-        disk.makeUnreadable(partition.resolve(file), file.equals(PartitionDirectory.JOURNAL) ? 2 : 0);
+        disk.makeUnreadable(partition.resolve(file).normalize(), file.endsWith(SharedJournals.FILE) ? 2 : 0);
 
         PartitionLog log = open();
-        int lost = file.equals(PartitionDirectory.JOURNAL) ? 1 : 0;
+        int lost = file.endsWith(SharedJournals.FILE) ? 1 : 0;
         assertThat(drain(log)).isEqualTo(5 - lost);
         assertThat(log.lostRecords()).isEqualTo(lost);
         log.close();

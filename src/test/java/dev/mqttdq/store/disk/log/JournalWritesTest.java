@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.PartitionSettings;
-import dev.mqttdq.store.QueueFixture;
 import dev.mqttdq.store.disk.journal.SharedJournals;
 import dev.mqttdq.store.engine.LogStore;
 import dev.mqttdq.store.engine.PartitionLog;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,6 +23,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.util.FileSystemUtils;
 
 /** Counts the writes and fsyncs on which the wear of a card depends. */
 class JournalWritesTest {
@@ -41,6 +44,12 @@ class JournalWritesTest {
 
     private PartitionLog open(int index, PartitionSettings settings) {
         return logs.open(DiskLogStore.id(directory.resolve(Integer.toString(index))), settings, Runnable::run);
+    }
+
+    /** The first partition as a kill would leave it now. */
+    private PartitionLog openCopy(Path copy) throws IOException {
+        FileSystemUtils.copyRecursively(directory, copy);
+        return logs.open(DiskLogStore.id(copy.resolve("0")), SETTINGS, Runnable::run);
     }
 
     private void startCounting() {
@@ -111,7 +120,7 @@ class JournalWritesTest {
     }
 
     @Test
-    void settlementsSurviveACrashAfterTheRingHasOverwrittenTheirCheckpoints() {
+    void settlementsSurviveACrashAfterTheRingHasOverwrittenTheirCheckpoints(@TempDir Path copy) throws IOException {
         // The ring has 16 pages, and each checkpoint takes one.
         PartitionLog log = open(0, new PartitionSettings(128 * 1024, Long.MAX_VALUE, true));
         int size = append(log, 400);
@@ -121,12 +130,35 @@ class JournalWritesTest {
             log.checkpoint().join();
             log.reclaim((from, to, reader) -> {});
         }
-        QueueFixture.copy(directory.resolve("0"), directory.resolve("1"));
+        PartitionLog crashed = openCopy(copy);
         log.close();
 
-        PartitionLog crashed = open(1, SETTINGS);
         assertThat(crashed.totals().messages()).isEqualTo(200);
         crashed.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 5, 20})
+    void onlyUnsettledMessagesMoveFromTheJournalToASegment(int unsettled, @TempDir Path copies) throws IOException {
+        PartitionLog log = open(0, new PartitionSettings(128 * 1024, Long.MAX_VALUE, true));
+        for (int offset = 0; offset < 40; offset++) {
+            int size = append(log, 1);
+            log.reclaim((from, to, reader) -> {});
+
+            PartitionLog crashed = openCopy(copies.resolve("at-" + offset));
+            assertThat(crashed.totals().messages()).isEqualTo(unsettled >= 0 && offset > unsettled ? 2 : 1);
+            assertThat(crashed.read(offset)).isInstanceOf(PartitionLog.Intact.class);
+            assertThat(crashed.problem()).isNull();
+            crashed.close();
+            if (offset != unsettled) {
+                log.settle(offset, size);
+                log.checkpoint().join();
+            }
+        }
+
+        assertThat(directory.resolve("0").toFile().list((parent, name) -> name.endsWith(".seg")))
+                .hasSize(unsettled < 0 ? 0 : 1);
+        log.close();
     }
 
     @Test

@@ -70,6 +70,8 @@ class PowerFailureTest {
         for (int i = random.nextInt(3); i >= 0; i--) {
             owed.add(new TreeMap<>());
         }
+        // Only numbered partitions share a journal.
+        String prefix = seed % 4 == 0 ? "own-" : "";
         for (int run = 0; run < RUNS_PER_SEED; run++) {
             alive = true;
             boolean power = random.nextBoolean();
@@ -86,7 +88,7 @@ class PowerFailureTest {
             disk.leaveOnlyReserve(random.nextInt(3) == 0);
             List<PartitionLog> logs = new ArrayList<>();
             for (int i = 0; i < owed.size() && alive; i++) {
-                LogId id = DiskLogStore.id(data.resolve(Integer.toString(i)));
+                LogId id = DiskLogStore.id(data.resolve(prefix + i));
                 PartitionLog log = retrying(() -> store.open(id, present, Runnable::run));
                 logs.add(log);
                 verify(log, owed.get(i), run, overwrite);
@@ -152,11 +154,12 @@ class PowerFailureTest {
         if (action < 7) {
             append(log, payloads, random);
         } else if (action == 7) {
-            // Leaves a few records of many segments, so that compaction has work.
+            // Mostly leaves a few records of many segments, so that compaction has work.
+            boolean all = random.nextInt(4) == 0;
             for (long offset = log.settled().next(0);
                     offset < log.endOffset();
                     offset = log.settled().next(offset + 1)) {
-                if (random.nextInt(10) > 0) {
+                if (all || random.nextInt(10) > 0) {
                     payloads.remove(offset);
                     log.settle(offset, read(log, offset).size());
                 }

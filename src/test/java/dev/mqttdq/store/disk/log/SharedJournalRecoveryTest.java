@@ -271,7 +271,7 @@ class SharedJournalRecoveryTest {
     void aCorruptFirstPageIsCountedAndReported(int seconds, boolean resized, boolean zeroed) throws IOException {
         PartitionSettings settings = PLAIN.committingEvery(Duration.ofSeconds(seconds));
         fillAndCrash(1, 10, 1, settings);
-        Path journal = seconds == 0 ? partition(0).resolve(PartitionDirectory.JOURNAL) : sharedJournal();
+        Path journal = sharedJournal();
         byte[] bytes = Files.readAllBytes(journal);
         bytes[500] ^= 1;
         Files.write(
