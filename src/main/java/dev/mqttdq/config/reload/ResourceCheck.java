@@ -6,6 +6,8 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.validation.CredentialFiles;
+import dev.mqttdq.config.validation.ListenerResources;
 import dev.mqttdq.message.Printable;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +35,7 @@ final class ResourceCheck {
 
     /** The problems that follow from the Spring properties alone. */
     List<Problem> problems(Configuration configuration) {
-        List<Problem> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>(ListenerResources.problems(configuration, environment));
         MessageQueuesSettings.Listener listener = configuration.queues().listener();
         if (listener.enabled() != Switch.OFF) {
             checkBundle("listener", listener.sslBundle(), problems);
@@ -80,10 +82,22 @@ final class ResourceCheck {
         return problems;
     }
 
-    /** Also tries the listener's ports, which this process has not opened yet. */
+    /** Also tries the listener's ports and certificate files, which this process has not opened yet. */
     List<Problem> introducedAtStart(Configuration before, Configuration after) {
         List<Problem> problems = introduced(before, after);
+        problems.addAll(added(ListenerResources::unbindable, before, after));
+        problems.addAll(added(ResourceCheck::unusableFiles, before, after));
         return problems;
+    }
+
+    private static List<Problem> unusableFiles(Configuration configuration) {
+        return CredentialFiles.check(configuration).stream()
+                .map(notice -> notice.text().split(": ", 2))
+                .filter(parts ->
+                        parts[0].matches("(queues\\.)?listener\\.ssl\\.\\w+") && parts[1].startsWith("cannot use"))
+                .filter(parts -> ListenerResources.opens(configuration))
+                .map(parts -> new Problem(parts[0], null, parts[1]))
+                .toList();
     }
 
     private static List<Problem> added(
