@@ -10,7 +10,8 @@ import tools.jackson.databind.json.JsonMapper;
 /** Reads responses that an older or newer release may have written. A missing field is 0, false, empty or null. */
 public final class Responses {
 
-    private static final JsonMapper JSON = JsonMapper.builder()
+    /** The only mapper of a command, because creating one is a large part of its run time. */
+    public static final JsonMapper JSON = JsonMapper.builder()
             .disable(
                     DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
                     DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
