@@ -16,11 +16,12 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * Publishers that each await their PUBACK, on an emulated device whose flush takes 10 ms. With five bridges, each gets a
- * fifth of the publishers. Needs gcc.
+ * fifth of the publishers. Needs gcc. {@code -Dflush.ms} sets another time, which makes a busy machine matter less.
  */
 final class SlowFlushBench {
 
     private static final int PUBLISHERS = 50;
+    private static final int FLUSH_MILLIS = Integer.getInteger("flush.ms", 10);
 
     private SlowFlushBench() {}
 
@@ -31,23 +32,23 @@ final class SlowFlushBench {
             if (!Programs.succeeds("gcc", "-shared", "-fPIC", "-o", library, "src/test/c/slow-flush.c")) {
                 throw new IOException("gcc cannot compile src/test/c/slow-flush.c");
             }
-            System.out.println(
-                    "| Flushes of 10 ms | Bridges | Publishers | Messages/s | Median PUBACK, ms | 99th percentile, ms |");
+            System.out.println("| Flushes of " + FLUSH_MILLIS
+                    + " ms | Bridges | Publishers | Messages/s | Median PUBACK, ms | 99th percentile, ms |");
             System.out.println("|---|---|---:|---:|---:|---:|");
             for (String device : List.of("Merged", "In series")) {
                 int port = Ports.free();
                 try (ServiceProcess service = ServiceProcess.builder("slow-flush-bench", directory.resolve(device))
                         .config(configuration(remote, port))
                         .env("LD_PRELOAD", library)
-                        .env("FLUSH_MS", "10")
+                        .env("FLUSH_MS", Integer.toString(FLUSH_MILLIS))
                         .env("FLUSH_MERGE", device.equals("Merged") ? "1" : "0")
                         .start()
                         .awaitReady()) {
                     service.status().awaitOk("interval");
-                    measure(device + " | One", port, PUBLISHERS, 500, number -> "b0/" + number);
-                    measure(device + " | Five", port, PUBLISHERS, 200, number -> "b" + number % 5 + "/" + number);
-                    measure(device + " | One", port, 1, 200, number -> "b0/0");
-                    measure(device + " | One, `commit_interval = 1s`", port, 1, 200, number -> "interval/0");
+                    measure(device + " | One", port, PUBLISHERS, 5_000, number -> "b0/" + number);
+                    measure(device + " | Five", port, PUBLISHERS, 2_000, number -> "b" + number % 5 + "/" + number);
+                    measure(device + " | One", port, 1, 2_000, number -> "b0/0");
+                    measure(device + " | One, `commit_interval = 1s`", port, 1, 2_000, number -> "interval/0");
                 }
             }
         } finally {
@@ -69,8 +70,9 @@ final class SlowFlushBench {
                 """.formatted(remote.address(), port);
     }
 
-    private static void measure(String title, int port, int publishers, int messages, IntFunction<String> topics)
+    private static void measure(String title, int port, int publishers, int flushTimeMillis, IntFunction<String> topics)
             throws IOException {
+        int messages = flushTimeMillis / FLUSH_MILLIS;
         try (PublisherSwarm swarm = new PublisherSwarm(port, publishers, topics)) {
             // Compiles the code, and grows the journals.
             swarm.publish(messages, 1);

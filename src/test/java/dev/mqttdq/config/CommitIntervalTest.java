@@ -22,6 +22,15 @@ class CommitIntervalTest {
     }
 
     @Test
+    void itsCostAtTheListenerIsExplained() {
+        assertThat(load(SITE).notes()).noneMatch(note -> note.contains("PUBACK"));
+        assertThat(load(SITE + "bridges.a { source = listener, remote = cloud }")
+                        .notes())
+                .anyMatch(
+                        note -> note.startsWith("bridges.a.queue.commit_interval delays each PUBACK by up to 1000 ms"));
+    }
+
+    @Test
     void isAtMostTenSeconds() {
         assertThat(load(SITE).bridges().values())
                 .extracting(bridge -> bridge.queue().commitInterval())

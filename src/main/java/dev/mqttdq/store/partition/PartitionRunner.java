@@ -75,8 +75,9 @@ final class PartitionRunner {
         finished.complete(null);
     }
 
+    /** A write that is due would wait for the next fsync, which should also cover what arrives until then. */
     private void collectDuringFlush(PartitionContent content) {
-        if (!worker.appends().isEmpty() && content.awaitFlush()) {
+        if (worker.waitNanos() <= 0 && content.awaitFlush()) {
             runRequests(0);
         }
     }

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class StoreThreads implements StoreExecutor {
 
-    /** They mostly wait for fsync, so the count follows a device's useful queue depth rather than the CPU count. */
-    static final int THREADS = 16;
+    /** Each busy partition holds one during its bridge's fsync, so this lets eight default bridges commit at once. */
+    static final int THREADS = 32;
 
     private static final long KEEP_ALIVE_SECONDS = 5;
 

@@ -15,9 +15,10 @@ import org.slf4j.LoggerFactory;
  * written by then. Thread-safe.
  *
  * <p>A partition's thread is blocked during its fsync, so the messages that arrive meanwhile are not in the file yet.
- * On a slow device, the next leader therefore waits briefly until the partitions of the last fsync have written again.
- * Otherwise they would form two groups that take turns, which doubles the latency. Waiting only affects speed: whether
- * a write is durable is always the caller's own test.
+ * Publishers also send their next messages just after it. If the device is slow and several partitions are busy, they
+ * therefore pause briefly before they form their batches, and the leader waits until all have written. Otherwise two
+ * groups would take turns, which doubles the latency. Waiting only affects speed: whether a write is durable is always
+ * the caller's own test.
  */
 final class GroupCommit {
 
@@ -26,8 +27,10 @@ final class GroupCommit {
     /** Below this, another fsync is cheaper than waiting for other threads. */
     private static final long SLOW_NANOS = Duration.ofMillis(2).toNanos();
 
-    /** A leader waits for at most this fraction of the last fsync's duration, counted from its end. */
-    private static final int WAIT_DIVISOR = 5;
+    /** The pause and the leader's wait end after these shares of the last fsync's duration, counted from its end. */
+    private static final double PAUSE_SHARE = 0.2;
+
+    private static final double GATHER_SHARE = 0.35;
 
     private enum State {
         IDLE,
@@ -57,17 +60,29 @@ final class GroupCommit {
         this.nanoTime = nanoTime;
     }
 
-    /** Waits for the end of a slow fsync in progress, and returns whether there was one. The next expects the partition. */
+    /** Waits for a slow fsync in progress and for the pause after it. Returns whether it has waited. */
     synchronized boolean awaitFlush(Object partition) {
-        if (state != State.FLUSHING || !slow) {
+        if (!slow || (state != State.FLUSHING && remainingNanos(PAUSE_SHARE) <= 0)) {
             return false;
         }
         expected.add(partition);
         long running = flushes;
-        while (flushes == running) {
+        while (state == State.FLUSHING && flushes == running) {
             await(Long.MAX_VALUE);
         }
+        long ended = flushes;
+        while (flushes == ended && remainingNanos(PAUSE_SHARE) > 0) {
+            await(remainingNanos(PAUSE_SHARE));
+        }
         return true;
+    }
+
+    private long remainingNanos(double share) {
+        // A single publisher must not wait for itself, even if it alternates between partitions.
+        if (!slow || expected.size() < 2) {
+            return 0;
+        }
+        return flushedAtNanos + (long) (share * Math.min(2 * maxWaitNanos, lastFlushNanos)) - nanoTime.getAsLong();
     }
 
     /** Returns once the partition's writes are durable, or this thread has run the fsync, whose failure it rethrows. */
@@ -99,10 +114,7 @@ final class GroupCommit {
             waiting.remove(partition);
             return false;
         }
-        // A single publisher that alternates between partitions must not wait for itself.
-        if (slow && expected.size() > 1) {
-            gather();
-        }
+        gather();
         expected.clear();
         expected.addAll(waiting);
         waiting.clear();
@@ -112,10 +124,9 @@ final class GroupCommit {
 
     private void gather() {
         state = State.GATHERING;
-        long deadlineNanos = flushedAtNanos + Math.min(maxWaitNanos, lastFlushNanos / WAIT_DIVISOR);
         try {
-            while (!waiting.containsAll(expected) && deadlineNanos - nanoTime.getAsLong() > 0) {
-                await(deadlineNanos - nanoTime.getAsLong());
+            while (!waiting.containsAll(expected) && remainingNanos(GATHER_SHARE) > 0) {
+                await(remainingNanos(GATHER_SHARE));
             }
         } finally {
             state = State.IDLE;

@@ -33,8 +33,10 @@ public final class JournalFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(JournalFile.class);
 
-    /** The file grows by this much, so that a partition with little traffic takes little space. */
+    /** The file grows by this much at first, so that a partition with little traffic takes little space. */
     static final int STEP_BYTES = 64 * 1024;
+
+    private static final long MAX_STEP_BYTES = 8 * STEP_BYTES;
 
     /** Members wait for each other only after this long without an fsync, so that waiting never limits the throughput. */
     private static final long QUIET_MILLIS = 100;
@@ -312,7 +314,11 @@ public final class JournalFile {
     private void allocate(FileChannel open) throws IOException {
         long needed = Math.max(1, Math.min(head, capacity)) * PAGE_BYTES;
         if (allocatedBytes < needed) {
-            while (allocatedBytes < needed) {
+            // Each growth costs an fsync, so a busy journal grows faster.
+            long size = Math.max(
+                    needed,
+                    Math.min((long) capacity * PAGE_BYTES, allocatedBytes + Math.min(allocatedBytes, MAX_STEP_BYTES)));
+            while (allocatedBytes < size) {
                 // By page: Linux may cache one large write as a unit, and then dirties all of it for each small write.
                 for (int at = 0; at < STEP_BYTES; at += PAGE_BYTES) {
                     writeFully(open, ByteBuffer.allocate(PAGE_BYTES), allocatedBytes + at);

@@ -25,7 +25,7 @@ public final class SharedJournals {
 
     public static final String FILE = "shared-journal";
 
-    /** Half of a volume's store threads, so that partitions that wait for each other delay no other bridge. */
+    /** A quarter of a volume's store threads, so that partitions that wait for each other delay no other bridge. */
     private static final int MAX_WAITERS = 8;
 
     private final Disk disk;

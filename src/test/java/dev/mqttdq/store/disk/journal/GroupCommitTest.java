@@ -55,15 +55,28 @@ class GroupCommitTest {
     void allThatArrivesDuringAnFsyncSharesTheNextOne() {
         Thread first = runUntilBlocked(() -> commit("a", "a1"));
         Thread early = runUntilBlocked(() -> commit("b", "b1"));
-        Thread collecting = runUntilBlocked(() -> commit("c", commits.awaitFlush("c") ? "c1" : "too early"));
 
         device.release(10);
         await().until(() -> !first.isAlive());
         assertThat(early.isAlive()).as("its write is not durable yet").isTrue();
         commit("a", "a2");
 
-        await().until(() -> !early.isAlive() && !collecting.isAlive());
-        assertThat(fsyncs).containsExactly(Set.of("a1"), Set.of("a2", "b1", "c1"));
+        await().until(() -> !early.isAlive());
+        assertThat(fsyncs).containsExactly(Set.of("a1"), Set.of("a2", "b1"));
+    }
+
+    @Test
+    void aPartitionFormsItsBatchAfterTheFsyncInProgress() {
+        assertThat(commits.awaitFlush("a")).as("a single publisher waits").isFalse();
+        runUntilBlocked(() -> commit("a", "a1"));
+        Thread collecting = runUntilBlocked(() -> commits.awaitFlush("b"));
+
+        // This fsync turns out to be fast, so no pause follows.
+        nanos.addAndGet(-Duration.ofHours(1).toNanos());
+        device.release();
+
+        await().until(() -> !collecting.isAlive());
+        assertThat(fsyncs).containsExactly(Set.of("a1"));
     }
 
     @Test
