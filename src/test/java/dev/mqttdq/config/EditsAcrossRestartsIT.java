@@ -7,6 +7,7 @@ import dev.mqttdq.testkit.Commands;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.ScriptedPeer;
 import dev.mqttdq.testkit.ServiceProcess;
+import io.netty.handler.codec.mqtt.MqttMessageType;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -78,8 +79,9 @@ class EditsAcrossRestartsIT {
     void theBridgesStartIfTheLastGoodFileGivesTheListenerAnHttpPort() {
         site.config(good + "listener.port = " + site.port());
         for (int start = 0; start < 2; start++) {
+            int subscriptions = broker.received(MqttMessageType.SUBSCRIBE).size();
             try (ServiceProcess service = site.start().awaitReady()) {
-                service.status().awaitOk("up");
+                await().until(() -> broker.received(MqttMessageType.SUBSCRIBE).size() > subscriptions);
                 assertThat(service.json("/listener").path("problem").asString()).contains("port");
             }
         }
