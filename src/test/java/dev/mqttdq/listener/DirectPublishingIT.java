@@ -44,7 +44,7 @@ class DirectPublishingIT {
         return site.builder.start().awaitReady();
     }
 
-    private static String run(ServiceProcess service, String... arguments) {
+    static String run(ServiceProcess service, String... arguments) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream print = new PrintStream(output, true, StandardCharsets.UTF_8);
         Map<String, String> variables = Map.of(

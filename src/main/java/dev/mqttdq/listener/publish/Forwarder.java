@@ -76,7 +76,6 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         final int index;
         boolean suspect;
         int closesAlone;
-        boolean completed;
 
         Entry(InboundPublish received, BatchResult result, int index) {
             this.received = received;
@@ -85,10 +84,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         }
 
         void complete(boolean accepted) {
-            if (!completed) {
-                completed = true;
-                result.complete(index, accepted);
-            }
+            result.complete(index, accepted);
         }
     }
 
@@ -125,8 +121,11 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         } else if (!toPeer && loop.nanoTime() - responsiveAtNanos >= BROKER_TIMEOUT.toNanos()) {
             unreachable = true;
             Stream.concat(inFlight.stream(), waiting.stream()).forEach(entry -> entry.complete(false));
-            // Those in flight stay until a response or a close shows the state of the connection.
+            inFlight.clear();
             waiting.clear();
+            if (connection != null) {
+                session.renew(new RemoteException(RemoteException.Reason.TIMEOUT, "acknowledgement timeout"));
+            }
         }
     }
 
@@ -238,7 +237,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
             if (mayBePoison && again.size() == 1 && ++entry.closesAlone >= MAX_CLOSES_ALONE) {
                 poison.add(entry.received);
                 entry.complete(false);
-            } else if (!entry.completed) {
+            } else {
                 waiting.addFirst(entry);
             }
         }
