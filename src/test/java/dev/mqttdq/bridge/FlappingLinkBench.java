@@ -15,7 +15,10 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +34,7 @@ final class FlappingLinkBench {
 
     private static final int BITS_PER_SECOND = 256_000;
     private static final int PAYLOAD_BYTES = 256;
-    private static final int BACKLOG = 1_000;
+    private static final int BACKLOG = 500;
     private static final int BACKLOG_TOPICS = 16;
     private static final int DEFAULT_INFLIGHT = 20;
     private static final int NUMBERS_PER_FLOW = 1_000_000;
@@ -100,8 +103,21 @@ final class FlappingLinkBench {
                     """.formatted(link.port(), prefix(), variant.settings).replace("NAME", name);
         }
 
+        void publishFor(int seconds, Mosquitto broker) throws IOException, InterruptedException {
+            long start = System.nanoTime();
+            try (LoadClient source = new LoadClient(broker.port(), "source-" + name)) {
+                for (int tick = 1; tick <= 2 * seconds; tick++) {
+                    long due = start + ofMillis(500L * tick).toNanos();
+                    if (!conditions.backlog || due - System.nanoTime() > 0) {
+                        publish(source);
+                    }
+                    TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
+                }
+            }
+        }
+
         /** One live message, or as many as refill the backlog. */
-        void publish(LoadClient source) throws IOException, InterruptedException {
+        private void publish(LoadClient source) throws IOException, InterruptedException {
             int missing = conditions.backlog ? delivered() + BACKLOG - published : 1;
             // mosquitto drops QoS 2 messages beyond its in-flight limit.
             for (; missing > 0; missing -= DEFAULT_INFLIGHT) {
@@ -203,8 +219,8 @@ final class FlappingLinkBench {
                                 local.server = "%s"
                                 remotes.hub.server = "%s"
                                 bridges.hub {
-                                  source = hub, remote = hub, unbatch = true
-                                  filter_topic = "batches/+", strip_prefix = "batches/+/out/", remote_topic = "out/${topic}"
+                                  source = hub, remote = local, unbatch = true
+                                  filter_topic = "batches/+", strip_prefix = "batches/+/", remote_topic = "in/${topic}"
                                 }
                                 """.formatted(local.address(), remote.address()) + configuration(true))
                         .start()
@@ -231,20 +247,25 @@ final class FlappingLinkBench {
 
     private void publishWhileFlapping(Mosquitto local, Mosquitto remote, int seconds) throws Exception {
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-        try (LoadClient device = new LoadClient(local.port(), "device");
-                LoadClient cloud = new LoadClient(remote.port(), "cloud")) {
+        ExecutorService publishers = Executors.newCachedThreadPool();
+        try {
             flows.forEach(flow -> flow.cutRepeatedly(timer, new Random(flow.conditions.lifetimeSeconds)));
-            long start = System.nanoTime();
-            for (int tick = 1; tick <= 2 * seconds; tick++) {
-                for (Flow flow : flows) {
-                    flow.publish(flow.variant == Variant.INBOUND ? cloud : device);
-                }
-                TimeUnit.NANOSECONDS.sleep(start + ofMillis(500L * tick).toNanos() - System.nanoTime());
+            List<Callable<Void>> tasks = new ArrayList<>();
+            for (Flow flow : flows) {
+                tasks.add(() -> {
+                    flow.publishFor(seconds, flow.variant == Variant.INBOUND ? remote : local);
+                    return null;
+                });
+            }
+            // A machine that cannot keep up fails the run.
+            for (Future<Void> result : publishers.invokeAll(tasks, seconds + 10L, TimeUnit.SECONDS)) {
+                result.get();
             }
             // The last live message needs the delay of a batch and two round trips, even without a cut.
             TimeUnit.SECONDS.sleep(2);
         } finally {
             timer.shutdownNow();
+            publishers.shutdownNow();
         }
     }
 
