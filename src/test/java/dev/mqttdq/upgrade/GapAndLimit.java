@@ -71,6 +71,8 @@ final class GapAndLimit implements AutoCloseable {
                             .replaceAll("(127.0.0.1\\\\:)\\d+", "$1" + port)
                             .replaceAll("(127.0.0.1\\\\:)\\d+(\\\\nup)", "$1" + local.port() + "$2"));
         }
+        // Only release 0.5.0 writes the first of these.
+        Path nameFile = data.resolve(Files.exists(data.resolve("site-id.node")) ? "site-id.node" : "site.json");
         String siteId = Files.readString(data.resolve("site-id"));
         keepDelivered("36500d");
         // The commands survive only if no publisher connects with a clean session first.
@@ -98,7 +100,7 @@ final class GapAndLimit implements AutoCloseable {
                                     .containsExactly("failed"));
         }
         assertThat(data.resolve("site-id")).hasContent(siteId);
-        assertThat(data.resolve("site-id.node")).content().contains("gateway");
+        assertThat(nameFile).content().contains("gateway");
     }
 
     @Override
