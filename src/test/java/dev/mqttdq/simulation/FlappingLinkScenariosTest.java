@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,6 +90,28 @@ class FlappingLinkScenariosTest {
 
         assertThat(delivered()).hasSizeGreaterThan(220).isSorted();
         assertThat(site.bridge("up").counts().drop()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1, 2, ''",
+        "2, 2, ''",
+        "3, 2, ''",
+        "1, 1, batch.topic = b",
+        "2, 1, batch.topic = b",
+        "3, 1, batch.topic = b"
+    })
+    void aMessageThatCutsHaveParkedIsSoonRetriedOnANewConnection(int seed, int qos, String setting) throws IOException {
+        startAndFlap(seed, UP + "bridges.up { %s }".formatted(setting));
+        Consumer<Link.Connection> flapping = site.uplink.onConnect;
+        site.uplink.onConnect = connection -> site.scheduler.after(ofMillis(1_150), connection::reset);
+        publishLive(1, qos);
+        site.run(ofSeconds(90));
+        assertThat(site.bridge("up").connectors().toString()).contains("the connection fails after publishing");
+
+        site.uplink.onConnect = flapping;
+
+        site.runUntil(ofSeconds(20), () -> site.bridge("up").counts().publish() == 1);
     }
 
     @Test

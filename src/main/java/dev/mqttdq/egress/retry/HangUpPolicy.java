@@ -85,9 +85,12 @@ public final class HangUpPolicy {
 
     public void closed(RemoteException cause, long now) {
         Disconnect facts = cause.disconnect();
-        if (cause.isBrokerFault()
-                || (facts != null && facts.publishes() == 0 && facts.lifetime().compareTo(USABLE_LIFETIME) < 0)) {
+        if (cause.isBrokerFault()) {
             outage(now);
+        } else if (facts != null && facts.publishes() == 0 && facts.lifetime().compareTo(USABLE_LIFETIME) < 0) {
+            outage(now);
+            // The link fails without any message, so a retry has its best chance at the start of the next connection.
+            turns.release(now);
         }
     }
 
