@@ -36,7 +36,6 @@ class ImageIT {
     private static String image;
 
     private final StatusApi status = new StatusApi(8080);
-    private final ManualPage manual = ManualPage.read(Path.of("docs/install/container.md"));
 
     @AutoClose
     private final Mosquitto local = Mosquitto.started();
@@ -183,7 +182,8 @@ class ImageIT {
     }
 
     private String documented(String start) {
-        return manual.blocks("sh").stream()
+        return Stream.of("docs/install/container.md", "docs/install/upgrade.md")
+                .flatMap(page -> ManualPage.read(Path.of(page)).blocks("sh").stream())
                 .filter(block -> block.startsWith(start))
                 .findFirst()
                 .orElseThrow();
