@@ -9,10 +9,17 @@ jobs:
   release:
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v4
+      - name: Check that the tag names this version
+        run: |
+          version=$(python3 -c 'import xml.etree.ElementTree as xml; print(xml.parse("pom.xml").findtext("{*}version"))')
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "::error::The tag is $GITHUB_REF_NAME, but pom.xml has version $version. Correct the tag or the version."
+            exit 1
+          fi
+      - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: "17"
@@ -22,8 +29,6 @@ jobs:
         run: ./mvnw -B verify
       - name: Build
         run: packaging/release amd64 arm64
-      - name: Check that the tag names this version
-        run: test -f "target/release/mqtt-dq-${GITHUB_REF_NAME#v}.jar"
       - name: Create the draft
         env:
           GH_TOKEN: ${{ github.token }}
