@@ -155,7 +155,7 @@ class CommandLineTest {
                 .contains(
                         "server = \"localhost:1885\"",
                         "filter_topic = [\"devices/#\", \"alarms/#\"]",
-                        "c.conf:10: notifications false: see notify.at",
+                        "c.conf:10: notifications false: notify.state_topic with notify.state_remote",
                         "c.conf:11: topic devices/# out 1 \"\" site7/: forwarded with up to QoS 2",
                         "strip_prefix = \"odd-y/\"",
                         "fallback_servers = [\"c.example.com:1884\"]",

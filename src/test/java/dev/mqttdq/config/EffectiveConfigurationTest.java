@@ -85,7 +85,12 @@ class EffectiveConfigurationTest {
 
         assertThat(keys(EffectiveConfiguration.bridge(configuration, bridge)))
                 .containsExactlyElementsOf(keys(BridgeSettings.class).stream()
-                        .filter(key -> !Set.of("connect_on_demand", "unbatch", "batch.listen_only", "proto_fallback")
+                        .filter(key -> !Set.of(
+                                        "connect_on_demand",
+                                        "unbatch",
+                                        "batch.listen_only",
+                                        "proto_fallback",
+                                        "queue.when_full")
                                 .contains(key))
                         .toList());
         // These are shown only if set, and cannot be combined with the settings above.
@@ -98,6 +103,9 @@ class EffectiveConfigurationTest {
                 .containsExactlyElementsOf(keys(BrokerSettings.class).stream()
                         .filter(key -> !key.equals("ssl.bundle"))
                         .toList());
+        ConfigurationSources waiting = ConfigurationSources.valid("source = listener, queue.when_full = wait", "");
+        assertThat(keys(EffectiveConfiguration.bridge(waiting.configuration(), waiting.bridge())))
+                .contains("queue.when_full");
         ConfigurationSources bundle = ConfigurationSources.valid("", "ssl.bundle = b");
         assertThat(keys(EffectiveConfiguration.broker(bundle.configuration(), bundle.remote())))
                 .contains("ssl.bundle");
