@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StoredMessages.Page;
 import dev.mqttdq.store.StoredMessages.Place;
+import dev.mqttdq.store.disk.log.DiskLogStore;
+import dev.mqttdq.store.partition.PartitionQueues;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,8 +27,11 @@ class StoredMessagesTest {
 
     @BeforeEach
     void twoPartitions() {
+        // The partitions of a bridge share a journal, and so need one store.
+        PartitionQueues store =
+                new PartitionQueues(new DiskLogStore(InstantSource.system()), InstantSource.system(), System::nanoTime);
         for (String name : List.of("0", "1")) {
-            partitions.add(QueueFixture.open(directory.resolve(name)));
+            partitions.add(QueueFixture.open(directory.resolve(name), QueueFixture.SETTINGS, store));
         }
         partitions.get(0).append("a", "b", "c");
         partitions.get(1).append("d", "e");
