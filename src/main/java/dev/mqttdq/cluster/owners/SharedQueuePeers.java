@@ -45,7 +45,6 @@ public final class SharedQueuePeers extends RemoteQueues {
     private final Map<Member, PeerListenerEndpoint> entrances = new ConcurrentHashMap<>();
 
     private volatile boolean relaysToBridges;
-    private volatile boolean loadedQueues;
 
     public SharedQueuePeers(
             LocalNode self,
@@ -63,9 +62,6 @@ public final class SharedQueuePeers extends RemoteQueues {
     @Override
     void poll() {
         pollWithin(POLL_INTERVAL);
-        if (engine.problem() == null) {
-            loadedQueues = true;
-        }
         List<Member> peers = haveQueues() || relaysToBridges ? ownership.peers() : List.of();
         if (entrances.keySet().retainAll(peers)) {
             notifyListeners();
@@ -110,11 +106,6 @@ public final class SharedQueuePeers extends RemoteQueues {
     @Override
     public boolean shareStorage() {
         return true;
-    }
-
-    @Override
-    public boolean hasLoadedQueues() {
-        return loadedQueues;
     }
 
     /** Includes a local queue, which may have moved here while dead letters were waiting for it. */

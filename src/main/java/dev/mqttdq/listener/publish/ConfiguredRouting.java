@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfiguredRouting implements Routing {
 
+    /** Stands for the queues that are not known yet. No queue can have this name, so messages wait for it. */
+    private static final Destination UNKNOWN_QUEUES = new Destination(Destination.Kind.QUEUE, "registry (not loaded)");
+
     private final Supplier<Configuration> configurations;
     private final QueueRegistry registry;
     private final ListenerSources sources;
@@ -132,6 +135,9 @@ public final class ConfiguredRouting implements Routing {
 
     @Override
     public List<Destination> destinations(String topic) {
+        if (!registry.isLoaded()) {
+            return List.of(UNKNOWN_QUEUES);
+        }
         Table current = table();
         List<Destination> found = new ArrayList<>(1);
         current.selections.forEach((destination, selection) -> {
@@ -144,6 +150,9 @@ public final class ConfiguredRouting implements Routing {
 
     @Override
     public boolean isSkipped(String topic) {
+        if (!registry.isLoaded()) {
+            return false;
+        }
         Table current = table();
         // Checked again, because a reload may have enabled the bridge since the caller found no destination.
         return !current.hasLocalBroker
@@ -227,8 +236,7 @@ public final class ConfiguredRouting implements Routing {
         Configuration configuration = current.configuration;
         if (destination.equals(Destination.LOCAL_BROKER)) {
             BrokerSettings local = configuration.local();
-            // The message may belong to a queue that a starting instance does not know yet.
-            if (!current.hasLocalBroker || !instances.hasLoadedQueues() || local.address() == null) {
+            if (!current.hasLocalBroker || local.address() == null) {
                 return null;
             }
             String clientId = local.clientidPrefix() + "queue-listener-" + configuration.nodeName();
@@ -269,7 +277,11 @@ public final class ConfiguredRouting implements Routing {
 
     @Override
     public void reportPort(boolean open, @Nullable String problem) {
-        sources.portChanged(open, problem);
+        if (open && !registry.isLoaded()) {
+            sources.portChanged(false, "publishers wait until the queue registry is loaded; check the storage engine");
+        } else {
+            sources.portChanged(open, problem);
+        }
     }
 
     @Override

@@ -52,11 +52,6 @@ public interface Instances {
         return List.of();
     }
 
-    /** False from the start until the shared registry can be read for the first time. */
-    default boolean hasLoadedQueues() {
-        return true;
-    }
-
     /** Whether stored dead letters are to be sent to this queue's owner now. */
     default boolean acceptsTransfers(String queue) {
         return ownerOf(queue) == Owner.ANOTHER;

@@ -62,6 +62,7 @@ public final class QueueRegistry {
     private volatile MessageQueuesSettings configured;
     private volatile Content content;
     private volatile Content onDisk;
+    private volatile boolean loaded;
 
     /** Why the latest changes are not stored; null if they are. */
     private volatile @Nullable String unsaved;
@@ -113,6 +114,11 @@ public final class QueueRegistry {
     public static List<QueueDefinition> stored(Catalog catalog, MessageQueuesSettings configured) {
         return List.copyOf(
                 new RegistryFile(catalog, KEY).read(configured, null).queues().values());
+    }
+
+    /** False until a shared registry has been synchronized with the loaded catalog; queues may be missing until then. */
+    public boolean isLoaded() {
+        return loaded || !file.isShared();
     }
 
     /** Every queue, by name. */
@@ -276,6 +282,8 @@ public final class QueueRegistry {
      * @param agreed whether all instances have this configuration; until then, queues are only added
      */
     public boolean synchronize(boolean agreed) {
+        // Checked first, because the catalog may finish loading after the read.
+        boolean complete = file.isCatalogLoaded();
         try {
             atomically(() -> {
                 Content next = !agreed ? withNewlyDeclared() : reconciled ? content : withDeclared(configured);
@@ -285,6 +293,9 @@ public final class QueueRegistry {
                 reconciled = agreed;
             });
             unsaved = null;
+            if (complete) {
+                loaded = true;
+            }
         } catch (StorageException e) {
             unsaved = e.getMessage();
         }

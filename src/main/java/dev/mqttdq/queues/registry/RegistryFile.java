@@ -93,6 +93,10 @@ final class RegistryFile {
         return catalog.isShared();
     }
 
+    boolean isCatalogLoaded() {
+        return catalog.isLoaded();
+    }
+
     boolean hasChanged() {
         return catalog.revision(key) != revision;
     }

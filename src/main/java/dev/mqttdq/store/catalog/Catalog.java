@@ -41,6 +41,11 @@ public interface Catalog {
         return false;
     }
 
+    /** False while a shared catalog may lack documents that were written before this instance started. */
+    default boolean isLoaded() {
+        return true;
+    }
+
     /** Changes when another instance may have written the document. Does not block. */
     default long revision(String key) {
         return 0;

@@ -89,7 +89,7 @@ public final class KafkaEngine implements Engine, AutoCloseable {
         CatalogView view = new CatalogView(topics.catalog);
         catalogWriter = new CatalogWriter(clients, topics, view, nanoTime);
         sender = new BestEffortWriter(clients, view);
-        catalog = new KafkaCatalog(view, catalogWriter, sender, this::outage);
+        catalog = new KafkaCatalog(view, catalogWriter, sender, this::outage, this::isCatalogLoaded);
         members = new Members(instance, () -> settings.takeoverAfter().plus(throttling.addedLatency()), nanoTime);
         Timer commits = Timer.builder("mqtt_dq_engine_commit")
                 .description("Latency of Kafka transactions")
@@ -158,6 +158,10 @@ public final class KafkaEngine implements Engine, AutoCloseable {
     void startImport() {
         importing = true;
         start();
+    }
+
+    private boolean isCatalogLoaded() {
+        return follower.isLoaded() && !awaitsImport();
     }
 
     private boolean awaitsImport() {

@@ -4,13 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.queues.registry.QueueRegistry;
+import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.disk.file.DiskCatalog;
 import dev.mqttdq.testkit.OneInstance;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -53,6 +58,51 @@ class ConfiguredRoutingTest {
         return routing.destinations("devices/1").stream()
                 .map(Destination::toString)
                 .toList();
+    }
+
+    @Test
+    void nothingIsRoutedOrSkippedUntilASharedRegistryHasBeenRead(@TempDir Path directory) {
+        Catalog disk = new DiskCatalog(directory);
+        Map<String, Object> answers = new HashMap<>(Map.of("isShared", true, "isLoaded", false));
+        Catalog shared = (Catalog) Proxy.newProxyInstance(
+                Catalog.class.getClassLoader(),
+                new Class<?>[] {Catalog.class},
+                (proxy, method, arguments) -> answers.containsKey(method.getName())
+                        ? answers.get(method.getName())
+                        : method.invoke(disk, arguments));
+        load(AUDIT);
+        MessageQueueSettings audit = configuration.queues().declared().get("audit");
+        load("bridges.up.exclude_topic = [\"devices/debug\"]");
+        registry = QueueRegistry.open(shared, configuration.queues());
+        routing = new ConfiguredRouting(
+                () -> configuration, registry, new ListenerSources(), new OneInstance(), null, () -> 0);
+
+        assertThat(registry.synchronize(false)).isTrue();
+        assertPublishersWait();
+
+        disk.write(QueueRegistry.KEY, new byte[] {'{'}, Catalog.Durability.DURABLE);
+        answers.putAll(Map.of("isLoaded", true, "revision", 1L));
+        assertThat(registry.synchronize(false)).isFalse();
+        assertPublishersWait();
+
+        disk.delete(QueueRegistry.KEY);
+        QueueRegistry.open(disk, configuration.queues()).create(audit);
+        assertThat(registry.synchronize(false)).isTrue();
+        routing.reportPort(true, null);
+        assertThat(destinations()).containsExactly("bridge up", "queue audit");
+        assertThat(routing.sources().isPortOpen()).isTrue();
+    }
+
+    private void assertPublishersWait() {
+        assertThat(routing.isSkipped("devices/debug")).isFalse();
+        for (String topic : List.of("devices/1", "devices/debug", "other")) {
+            assertThat(routing.destinations(topic))
+                    .singleElement()
+                    .matches(one -> one.toString().contains("registry") && routing.target(one, true) == null);
+        }
+        routing.reportPort(true, null);
+        assertThat(routing.sources().isPortOpen()).isFalse();
+        assertThat(routing.sources().portProblem()).contains("queue registry");
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -26,21 +27,32 @@ public final class KafkaCatalog implements Catalog {
     private final CatalogWriter writer;
     private final BestEffortWriter bestEffort;
     private final Supplier<@Nullable String> outage;
+    private final BooleanSupplier loaded;
     private final String writerId = UUID.randomUUID().toString().substring(0, 8);
     private final AtomicLong lastPart = new AtomicLong();
 
     /** @param outage why Kafka is unavailable; durable writes then fail at once instead of blocking their callers */
     public KafkaCatalog(
-            CatalogView view, CatalogWriter writer, BestEffortWriter bestEffort, Supplier<@Nullable String> outage) {
+            CatalogView view,
+            CatalogWriter writer,
+            BestEffortWriter bestEffort,
+            Supplier<@Nullable String> outage,
+            BooleanSupplier loaded) {
         this.view = view;
         this.writer = writer;
         this.bestEffort = bestEffort;
         this.outage = outage;
+        this.loaded = loaded;
     }
 
     @Override
     public boolean isShared() {
         return true;
+    }
+
+    @Override
+    public boolean isLoaded() {
+        return loaded.getAsBoolean();
     }
 
     @Override
