@@ -133,12 +133,26 @@ final class Access {
                     ? Destination.ofUsername(client.username()) != null
                     : MessageQueueSettings.isOfListener(filter);
         }
+        Rule rule = firstMatch(client, publish, filter);
+        return rule != null && rule.allow();
+    }
+
+    /** Whether the deciding rule denies this user by name, which shows that the operator intends the refusal. */
+    boolean locksOut(ClientName client, boolean publish, String filter) {
+        Rule rule = firstMatch(client, publish, filter);
+        return rule != null
+                && !rule.allow()
+                && rule.username() != null
+                && rule.username().equals(client.username());
+    }
+
+    private @Nullable Rule firstMatch(ClientName client, boolean publish, String filter) {
         FilterLevels asked = new FilterLevels(filter);
         for (Entry entry : rules) {
             if (entry.concerns(client, publish, asked)) {
-                return entry.rule.allow();
+                return entry.rule;
             }
         }
-        return false;
+        return null;
     }
 }

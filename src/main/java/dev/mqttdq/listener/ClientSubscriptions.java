@@ -88,7 +88,9 @@ final class ClientSubscriptions {
             SubAck code = SubAck.GRANTED_QOS_1;
             if (rejection != null) {
                 context.reports().refusedSubscription(client, topic, rejection.reason);
-                context.clients().refusedSubscription(client.toString(), topic, rejection.reason, rejection.advice);
+                if (!isLockedOut(topic)) {
+                    context.clients().refusedSubscription(client.toString(), topic, rejection.reason, rejection.advice);
+                }
                 session.refused(topic, rejection.reason);
                 reason = reason == null ? rejection.reason : reason;
                 // MQTT 3.1.1 has only one failure code (section 3.9.3).
@@ -139,6 +141,12 @@ final class ClientSubscriptions {
     /** Attaches the new subscriptions; their first messages may arrive immediately. */
     void attachNew() {
         subscriptions.values().forEach(subscription -> subscription.attach(context.subscriptions()));
+    }
+
+    private boolean isLockedOut(String asked) {
+        return QueueTopic.parse(asked)
+                .filter(topic -> context.access().get().locksOut(client, false, topic.ruled()))
+                .isPresent();
     }
 
     /** A queue stores all messages of its filter, so only a client that may subscribe to that filter may create it. */

@@ -58,7 +58,7 @@ record ListenerContext(
         Routing routing = environment.routing();
         Sessions sessions = new Sessions(limits.connections(), random);
         PublishBudget budget = new PublishBudget(publishBytes, limits.packetBytes());
-        PublisherGate publishers = new PublisherGate(sessions, routing, budget, loop);
+        PublisherGate publishers = new PublisherGate(sessions, access, routing, budget, loop);
         routing.sources().beforeDrain(publishers::closeForDrain);
         return new ListenerContext(
                 subscriptions,

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,13 +24,15 @@ final class PublisherGate {
     private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(2);
 
     private final Sessions sessions;
+    private final Supplier<Access> access;
     private final Routing routing;
     private final PublishBudget budget;
     private final TaskLoop loop;
     private boolean shuttingDown;
 
-    PublisherGate(Sessions sessions, Routing routing, PublishBudget budget, TaskLoop loop) {
+    PublisherGate(Sessions sessions, Supplier<Access> access, Routing routing, PublishBudget budget, TaskLoop loop) {
         this.sessions = sessions;
+        this.access = access;
         this.routing = routing;
         this.budget = budget;
         this.loop = loop;
@@ -50,6 +53,7 @@ final class PublisherGate {
         }
         InboundPublish will = request.will();
         boolean fits = will == null
+                || !access.get().allowsPublishing(name, will.topic())
                 || budget.hasRoomForWill(
                         routing.destinations(will.topic()), will.message(0).weight());
         return fits ? null : Refusal.NO_MEMORY_FOR_WILL;

@@ -41,6 +41,10 @@ final class Session implements PublishQueue.Owner {
     private Map<String, Integer> unacknowledged = Map.of();
     private long expiresAtNanos;
     private @Nullable Will will;
+
+    /** The shortened topic of a will that the ACL denied at CONNECT, to report it when it is due. */
+    private @Nullable String deniedWillTopic;
+
     private @Nullable Future<?> willTimer;
     private ListenerView.@Nullable LastRefusal lastRefusal;
 
@@ -133,7 +137,9 @@ final class Session implements PublishQueue.Owner {
         }
         repeats.connected(resumed);
         InboundPublish message = request.will();
-        if (message != null) {
+        if (message != null && !isAllowed(message.topic())) {
+            deniedWillTopic = Printable.of(message.topic());
+        } else if (message != null) {
             List<Destination> route = publishes.destinations(message.topic());
             will = new Will(
                     message,
@@ -168,7 +174,7 @@ final class Session implements PublishQueue.Owner {
         Duration delay = Collections.min(List.of(willDelay, expiry));
         if (delay.isZero()) {
             publishWill();
-        } else if (will != null) {
+        } else if (will != null || deniedWillTopic != null) {
             willTimer = context.loop().schedule(delay, this::publishWill);
         }
         context.sessions().disconnected(this, !expiry.isZero() || !inFlight.isEmpty());
@@ -182,6 +188,9 @@ final class Session implements PublishQueue.Owner {
     }
 
     void publishWill() {
+        if (deniedWillTopic != null) {
+            notStored(deniedWillTopic, PublishRefusal.DENIED, false);
+        }
         Will due = takeWill();
         if (due != null) {
             publish(due.message, due.memory, false);
@@ -192,6 +201,7 @@ final class Session implements PublishQueue.Owner {
     private @Nullable Will takeWill() {
         Will taken = will;
         will = null;
+        deniedWillTopic = null;
         if (willTimer != null) {
             willTimer.cancel(false);
             willTimer = null;
@@ -285,7 +295,10 @@ final class Session implements PublishQueue.Owner {
 
     @Override
     public void notStored(String topic, PublishRefusal refusal, boolean closes) {
-        context.clients().refusedPublish(name.toString(), topic, refusal, closes);
+        boolean lockedOut =
+                refusal.equals(PublishRefusal.DENIED) && context.access().get().locksOut(name, true, topic);
+        context.clients()
+                .refusedPublish(name.toString(), topic, lockedOut ? PublishRefusal.LOCKED_OUT : refusal, closes);
         refused(topic, refusal.reason());
     }
 

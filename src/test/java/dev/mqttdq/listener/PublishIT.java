@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.response.ListenerView;
@@ -239,6 +240,40 @@ class PublishIT {
                         .willFlag(true)
                         .willTopic(topic)
                         .willMessage((clientId + " is offline").getBytes(StandardCharsets.UTF_8)));
+    }
+
+    @Test
+    void aDeniedWillIsNotKeptAndIsCountedWhenItIsDue() {
+        try (WireClient denied = withWill("denied", "a/secret/state")) {
+            fixture.change(open -> ListenerFixture.withRules(open, new Rule(true, null, null, true, List.of("#"))));
+            denied.ping();
+            assertThat(fixture.refusedPublishes("denied")).isZero();
+        }
+
+        await().until(() -> a.received.size() + fixture.refusedPublishes("denied") == 1);
+        assertThat(a.texts()).isEmpty();
+    }
+
+    @Test
+    void aLockedOutUserIsCountedAndLeavesTheStatusAlone() {
+        fixture.change(open -> ListenerFixture.withRules(
+                open,
+                new Rule(false, "worker", null, true, List.of("#")),
+                new Rule(false, "worker", null, false, List.of("$queue/#"))));
+        try (WireClient locked = WireClient.connected(
+                fixture.port(),
+                connect -> connect.protocolVersion(MqttVersion.MQTT_3_1_1)
+                        .clientId("locked")
+                        .username("worker")
+                        .password("secret".getBytes(StandardCharsets.UTF_8)))) {
+            locked.subscribe("$queue/jobs");
+            locked.publish("a/1", "denied", 1, 1);
+            locked.awaitClose();
+        }
+
+        assertThat(fixture.refusedPublishes("denied")).isOne();
+        assertThat(fixture.count("refused_subscriptions")).isOne();
+        assertThat(problems()).isEqualTo("[]");
     }
 
     @Test

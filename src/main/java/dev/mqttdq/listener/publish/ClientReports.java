@@ -66,8 +66,8 @@ public final class ClientReports {
         String event = "refused a message for " + Printable.of(topic) + " from " + Printable.of(client)
                 + (closes ? " and disconnected it: " : ": ") + refusal.reason();
         warn(outcome, event + ". " + refusal.advice());
-        // A denial that blocks nothing is what the rule asks for.
-        if (closes || outcome != Outcome.DENIED) {
+        // A denial that blocks nothing, or only a user that the rule names, is what the rule asks for.
+        if ((closes && !refusal.equals(PublishRefusal.LOCKED_OUT)) || outcome != Outcome.DENIED) {
             // A destination that is not available has a status of its own.
             show(
                     client,

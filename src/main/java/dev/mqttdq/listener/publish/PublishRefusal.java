@@ -5,10 +5,13 @@ import dev.mqttdq.listener.publish.Publication.Outcome;
 /** Why a published message is not stored, and what the operator can do about it. */
 public record PublishRefusal(Outcome outcome, String reason, String advice) {
 
-    static final PublishRefusal DENIED = new PublishRefusal(
+    public static final PublishRefusal DENIED = new PublishRefusal(
             Outcome.DENIED,
             "denied by the listener's ACL rules",
             "Allow the topic in listener.rules with publish = true, or change the client's topic");
+
+    public static final PublishRefusal LOCKED_OUT = new PublishRefusal(
+            Outcome.DENIED, DENIED.reason, "A deny rule names this user; no action is needed if that is intended");
 
     static final PublishRefusal UNROUTED = new PublishRefusal(
             Outcome.UNROUTED,
