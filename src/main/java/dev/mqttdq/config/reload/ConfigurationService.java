@@ -61,6 +61,7 @@ public final class ConfigurationService
     private static final Duration DEBOUNCE = Duration.ofMillis(200);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final int POLLS_PER_RETRY = 10;
 
     private final ConfigurationLoader loader;
     private final ConfigurationSource source;
@@ -90,6 +91,11 @@ public final class ConfigurationService
     /** The fingerprint of that content; null after a start from the last good version. */
     private @Nullable String activeFingerprint;
 
+    /** The valid candidate that was last rejected only for its resources. Only on this service's thread. */
+    private @Nullable Configuration awaitingResources;
+
+    private int pollsSinceRetry;
+
     /**
      * Loads the first configuration.
      *
@@ -111,7 +117,9 @@ public final class ConfigurationService
             Version newest = readNewest();
             loaded = newest.load().get();
             if (lastGood.isPresent() && !activeFile.equals(newest.tree())) {
+                awaitingResources = loaded;
                 rejectIfAny(regressions(lastGood.get(), loaded));
+                awaitingResources = null;
             }
             accept(newest, lastRead);
         } catch (InvalidConfigurationException e) {
@@ -439,6 +447,8 @@ public final class ConfigurationService
     }
 
     private Reload loadAndApply() {
+        awaitingResources = null;
+        pollsSinceRetry = 0;
         Instant now = clock.instant();
         try {
             boolean allSourcesRead = loader.isComplete();
@@ -446,7 +456,9 @@ public final class ConfigurationService
             Version newest = readNewest();
             Configuration loaded =
                     withRunningEngine(withHeldClusterMode(newest.load().get()));
+            awaitingResources = loaded;
             Reload reload = withResources(loaded, () -> {
+                awaitingResources = null;
                 accept(newest, lastRead);
                 return apply(loaded, now);
             });
@@ -513,6 +525,18 @@ public final class ConfigurationService
         lastPolled = now;
         if (isStable && !now.equals(lastRead)) {
             reloadNow();
+        } else if (isStable && awaitingResources != null && ++pollsSinceRetry >= POLLS_PER_RETRY) {
+            pollsSinceRetry = 0;
+            reloadIfAvailable(awaitingResources);
+        }
+    }
+
+    /** An address or a volume may appear after boot. A failed attempt is not a reload, so it is not reported again. */
+    private void reloadIfAvailable(Configuration candidate) {
+        try {
+            withResources(candidate, this::reloadNow);
+        } catch (InvalidConfigurationException e) {
+            log.debug("The rejected configuration still lacks resources:\n{}", Problem.lines(e.problems()));
         }
     }
 

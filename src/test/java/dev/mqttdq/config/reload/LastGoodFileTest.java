@@ -3,6 +3,7 @@ package dev.mqttdq.config.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.file.AtomicFile;
@@ -80,6 +81,30 @@ class LastGoodFileTest {
         try (ConfigurationService service = start(GOOD + edit)) {
             assertThat(service.state().isRejected()).isTrue();
             assertThat(copy()).content().doesNotContain("typo", "base_dir");
+        }
+    }
+
+    @Test
+    void aFileThatOnlyLacksAResourceIsAppliedOnceThatIsAvailable() throws IOException {
+        start(GOOD).close();
+        Path obstacle = Files.createFile(directory.resolve("volume"));
+
+        try (ConfigurationService service = start(GOOD + "bridges.b.queue.base_dir = \"../volume/queues\"")) {
+            ConfigurationState rejected = service.state();
+            assertThat(rejected.isRejected()).isTrue();
+            pollUntilRetry(service);
+            assertThat(service.state()).isSameAs(rejected);
+
+            Files.delete(obstacle);
+            pollUntilRetry(service);
+            assertThat(service.state().lastReload().outcome()).isEqualTo(Reload.Outcome.APPLIED);
+            assertThat(service.isComplete()).isTrue();
+        }
+    }
+
+    private static void pollUntilRetry(ConfigurationService service) {
+        for (int i = 0; i < 10; i++) {
+            service.pollFile();
         }
     }
 
