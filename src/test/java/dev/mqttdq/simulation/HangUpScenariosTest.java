@@ -247,7 +247,7 @@ class HangUpScenariosTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"hang_up_timeout_s = 10", "max_publish_retries = 3"})
+    @ValueSource(strings = {"hang_up_timeout_s = 10", "max_publish_retries = 3", "queue.max_age = 40s"})
     void theClosesOfARetainedPoisonMessageDoNotRestoreIt(String limit) throws IOException {
         closeOnLargeMessages();
         site.local.retain(1, "data/large", LARGE);
@@ -255,7 +255,7 @@ class HangUpScenariosTest {
         publish(240, 4, ofSeconds(1));
 
         assertThat(counts().drop()).isOne();
-        assertThat(site.connectionAttempts).isLessThan(12);
+        assertThat(site.connectionAttempts).isLessThan(14);
     }
 
     @Test

@@ -67,6 +67,9 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     private long newSessionsAtRemote;
     private long lastEpoch = 1;
     private long lastReconnects;
+    private boolean wasPoisonSuspected;
+    private long lastRemoved;
+    private long removedSuspects;
 
     public RetainedRestore(
             BridgeSettings settings,
@@ -150,17 +153,30 @@ public final class RetainedRestore implements RetainedReplay.Policy {
                 epoch == 0 ? 0 : epoch + suspected,
                 connectors.stream().mapToLong(ConnectorSnapshot::reconnects).sum(),
                 failedConnects.getAsLong(),
-                queue.drop(DropReason.HUNG_UP) + queue.drop(DropReason.RETRIES_EXHAUSTED),
+                countPoisonMessages(connectors),
                 ingress.arrivals(),
                 queue.enqueue(),
                 queue.dequeue());
     }
 
+    /** A poison message may also expire or be deleted before it is dead-lettered. */
+    private long countPoisonMessages(List<ConnectorSnapshot> connectors) {
+        long removed = queue.drop(DropReason.TOO_OLD) + queue.drop(DropReason.EXPIRED) + queue.drop(DropReason.DELETED);
+        if (wasPoisonSuspected) {
+            removedSuspects += removed - lastRemoved;
+        }
+        lastRemoved = removed;
+        wasPoisonSuspected = isPoisonSuspected(connectors);
+        return removedSuspects + queue.drop(DropReason.HUNG_UP) + queue.drop(DropReason.RETRIES_EXHAUSTED);
+    }
+
+    private static boolean isPoisonSuspected(List<ConnectorSnapshot> connectors) {
+        return connectors.stream().anyMatch(connector -> connector.cause() == DeliveryProblem.Cause.POISON_SUSPECTED);
+    }
+
     private void restoreIfDue(List<ConnectorSnapshot> connectors) {
         // Each retry of a poison message causes a reconnect.
-        boolean onlyRetries = !schedule.hadOutage()
-                && connectors.stream()
-                        .anyMatch(connector -> connector.cause() == DeliveryProblem.Cause.POISON_SUSPECTED);
+        boolean onlyRetries = !schedule.hadOutage() && isPoisonSuspected(connectors);
         List<Progress> others = opposite.stream().map(RetainedRestore::progress).toList();
         boolean afterGap = schedule.hasGap();
         if (schedule.takeTurn(settings.restoreRetained() && !onlyRetries, others)) {
