@@ -9,6 +9,8 @@ import dev.mqttdq.listener.transport.TlsEngines;
 import io.netty.channel.EventLoopGroup;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -77,25 +79,51 @@ final class ListenerPorts {
         if (wanted.ssl().isEnabled() && !wanted.ssl().equals(active.ssl())) {
             reservedTls = load(wanted.ssl(), problems);
         }
+        List<Endpoint> moved = new ArrayList<>();
         for (Endpoint endpoint : wanted.endpoints()) {
             Address address = Address.of(endpoint);
-            if (!open.containsKey(address)
-                    && !reserved.containsKey(address)
-                    && !active.endpoints().contains(endpoint)) {
-                // The same port cannot be bound on one interface and on all of them at once.
-                open.forEach((other, socket) -> {
-                    if (other.port == address.port && address.port != 0) {
-                        socket.unbind();
-                    }
-                });
-                try {
-                    reserved.put(address, new ListenerSocket(endpoint.resolve(), context, loops));
-                } catch (IOException e) {
-                    problems.add(ListenerResources.cannotListen(endpoint, e));
-                }
+            if (open.containsKey(address)
+                    || reserved.containsKey(address)
+                    || active.endpoints().contains(endpoint)) {
+                continue;
+            }
+            if (overlapping(endpoint).isEmpty()) {
+                bind(endpoint, problems);
+            } else {
+                checkAddress(endpoint, problems);
+                moved.add(endpoint);
+            }
+        }
+        // A rejected change is retried, so a working port makes way only when nothing else is missing.
+        for (Endpoint endpoint : moved) {
+            if (problems.isEmpty()) {
+                overlapping(endpoint).forEach(ListenerSocket::unbind);
+                bind(endpoint, problems);
             }
         }
         return problems;
+    }
+
+    private List<ListenerSocket> overlapping(Endpoint endpoint) {
+        InetSocketAddress address = endpoint.resolve();
+        return open.values().stream().filter(socket -> socket.overlaps(address)).toList();
+    }
+
+    private void bind(Endpoint endpoint, List<Problem> problems) {
+        try {
+            reserved.put(Address.of(endpoint), new ListenerSocket(endpoint.resolve(), context, loops));
+        } catch (IOException e) {
+            problems.add(ListenerResources.cannotListen(endpoint, e));
+        }
+    }
+
+    /** Checks that this machine has the address, without listening on it. */
+    private static void checkAddress(Endpoint endpoint, List<Problem> problems) {
+        try (Socket probe = new Socket()) {
+            probe.bind(new InetSocketAddress(endpoint.resolve().getAddress(), 0));
+        } catch (IOException e) {
+            problems.add(ListenerResources.cannotListen(endpoint, e));
+        }
     }
 
     /** Frees the unused reservations. Call {@link #apply} next, which rebinds a port that made way for one. */

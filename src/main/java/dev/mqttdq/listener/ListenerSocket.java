@@ -91,6 +91,16 @@ final class ListenerSocket {
         server.config().setAutoRead(true);
     }
 
+    /** Whether this socket prevents binding that address. A port cannot be bound on one interface and on all at once. */
+    boolean overlaps(InetSocketAddress other) {
+        return !other.isUnresolved()
+                && other.getPort() != 0
+                && other.getPort() == address.getPort()
+                && (other.equals(address)
+                        || other.getAddress().isAnyLocalAddress()
+                        || address.getAddress().isAnyLocalAddress());
+    }
+
     private Channel bind() throws IOException {
         if (address.isUnresolved()) {
             throw new IOException("unknown host");

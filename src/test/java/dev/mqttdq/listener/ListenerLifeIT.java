@@ -112,6 +112,24 @@ class ListenerLifeIT {
     }
 
     @Test
+    void keepsItsPortOpenWhileAChangeOfAddressCannotWork() throws IOException {
+        fixture.start();
+        try (ServerSocket other = new ServerSocket(0)) {
+            // No interface has the first address, which is reserved for documentation.
+            Map.of("192.0.2.1", 0, "127.0.0.1", other.getLocalPort()).forEach((address, wsPort) -> {
+                Listener wanted =
+                        new Listener(Switch.ON, address, port, wsPort, true, null, Duration.ZERO, Map.of(), List.of());
+
+                assertThat(fixture.listener().reserve(ListenerFixture.open(port), wanted))
+                        .hasSize(1);
+
+                WireClient.mqtt5(port, "c").close();
+                fixture.listener().release();
+            });
+        }
+    }
+
+    @Test
     void ignoresCredentialsOnlyWhileThereAreNoUsers() {
         fixture.start();
         UnaryOperator<ConnectBuilder> factoryLogin =
