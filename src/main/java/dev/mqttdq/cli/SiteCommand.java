@@ -59,14 +59,10 @@ final class SiteCommand {
             addRow(rows, "bridge " + bridge.name(), bridge.enqueue() - bridge.dequeue());
             addRow(rows, "dead letters of " + bridge.name(), bridge.deadLetters());
         }
-        for (JsonNode orphan : overview.path("orphans")) {
-            String name = orphan.path("bridge").asString();
-            addRow(
-                    rows,
-                    "orphaned queue " + name,
-                    service.get(ServiceClient.BRIDGE_API + "/orphans/" + name)
-                            .path("messages")
-                            .asLong());
+        for (JsonNode orphan : StatusCommand.orphansWithMessages(service, overview.path("orphans"))) {
+            rows.add(List.of(
+                    "orphaned queue " + orphan.path("bridge").asString(),
+                    orphan.path("messages").asString("unknown")));
         }
         for (JsonNode queue : QueuesCommand.all(service, terminal)) {
             addRow(

@@ -69,7 +69,7 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     /** An orphan that cannot be counted may hold messages too. */
-    private static ArrayNode orphansWithMessages(ServiceClient service, JsonNode all) {
+    static ArrayNode orphansWithMessages(ServiceClient service, JsonNode all) {
         ArrayNode found = JsonNodeFactory.instance.arrayNode();
         for (String bridge : new TreeSet<>(all.findValuesAsString("bridge"))) {
             try {
