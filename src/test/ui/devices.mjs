@@ -1,7 +1,7 @@
 // From the first run to a device that publishes directly, and the forms for its users and rules. Arguments as in browser.mjs.
 import assert from 'node:assert/strict';
 import {spawnSync} from 'node:child_process';
-import {readFileSync} from 'node:fs';
+import {appendFileSync, readFileSync} from 'node:fs';
 import {address, finish, look, onPhone, page, stage, troubles} from './browser.mjs';
 
 const button = (/** @type {string} */ name) => page.getByRole('button', {name, exact: true});
@@ -83,11 +83,20 @@ async function marksABridgeThatNoDeviceCanUse() {
   await look('unusable');
 }
 
+async function listsTheEditsOfARejectedFile() {
+  appendFileSync(file, '\nlistener.users.valve-1 = "{noop}s3cret"\nlistener.prot = 1\n');
+  const banner = page.locator('.banner', {hasText: 'was rejected'});
+  assert.match(await banner.innerText(), /It was loaded .*Waiting edits: listener\.users\.valve-1 \(added\)/s);
+  assert.doesNotMatch(await banner.innerText(), /s3cret/);
+  await look('rejected');
+}
+
 try {
   await firstRun();
   await editsUsersAndRules();
   await listsManyClients();
   await marksABridgeThatNoDeviceCanUse();
+  await listsTheEditsOfARejectedFile();
   assert.deepEqual(troubles, []);
 } finally {
   await finish();

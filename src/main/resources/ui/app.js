@@ -3,7 +3,7 @@ import {allowedConsumer} from './access.js';
 import {useActiveConfiguration} from './active.js';
 import * as api from './api.js';
 import * as concerns from './concerns.js';
-import {duration, some} from './format.js';
+import {distance, duration, some} from './format.js';
 import {History, ofBridge, ofQueue} from './history.js';
 import {FirstMessage} from './first.js';
 import {Fleet, useTroubledSites} from './fleet.js';
@@ -170,13 +170,16 @@ function App() {
     </div>`;
 }
 
-function ConfigBanner({config: {generation, last_reload: {outcome, problems}}}) {
+function ConfigBanner({config: {generation, since, last_reload: {outcome, problems, waiting_edits: edits, copy_saved_at: saved}}}) {
   return html`
     <div class="banner warn" role="status">
       <strong>${outcome === 'rejected'
         ? `The new configuration was rejected; generation ${generation} is still active.`
         : 'The new configuration is only partly applied.'}</strong>
-      ${outcome === 'rejected' && html`<span>None of its edits is in effect, so removed users and former passwords still work.</span>`}
+      ${outcome === 'rejected' && html`
+        <span aria-live="off">${saved ? `It is the last good copy, saved ${distance(saved)} ago.` : `It was loaded ${distance(since)} ago.`}</span>
+        <span>No later edit is in effect, so removed users and former passwords still work.</span>`}
+      ${edits && html`<span>Waiting edits: ${edits.join(', ')}</span>`}
       <ul>${problems.map(problem => html`<li key=${problem}><code>${problem}</code></li>`)}</ul>
     </div>`;
 }

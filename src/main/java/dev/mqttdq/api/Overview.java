@@ -43,7 +43,15 @@ public record Overview(
 
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes) {}
 
-    public record LastReload(Instant at, String outcome, List<String> problems) {}
+    @JsonNaming(SnakeCaseStrategy.class)
+    public record LastReload(
+            Instant at,
+            String outcome,
+            List<String> problems,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> waitingEdits,
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            Instant copySavedAt) {}
 
     public static Overview of(
             ClusterView view, ConfigurationState state, List<OrphanQueue> orphans, Paging paging, boolean viewer) {
@@ -52,7 +60,12 @@ public record Overview(
                 state.generation(),
                 state.source(),
                 state.since(),
-                new LastReload(last.at(), last.outcome().name().toLowerCase(Locale.ROOT), PluginApi.problems(last)),
+                new LastReload(
+                        last.at(),
+                        last.outcome().name().toLowerCase(Locale.ROOT),
+                        PluginApi.problems(last),
+                        last.waitingEdits(),
+                        last.copySavedAt()),
                 state.warnings(),
                 state.configuration().defaults() == Defaults.V2 ? "v2" : null,
                 state.configuration().notes());

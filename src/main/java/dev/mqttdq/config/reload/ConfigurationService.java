@@ -126,7 +126,7 @@ public final class ConfigurationService
             loaded = fallBack(e);
             // The operator has changed something since, so the fallback must not remove anything.
             allSourcesRead = false;
-            first = new Reload(now, Reload.Outcome.REJECTED, e.problems());
+            first = rejection(now, e);
             log.error(
                     "Configuration rejected; starting with the last good one. Fix these problems:\n{}",
                     Problem.lines(e.problems()));
@@ -469,7 +469,25 @@ public final class ConfigurationService
                     "Configuration rejected; generation {} stays active. Fix these problems:\n{}",
                     state.generation(),
                     Problem.lines(e.problems()));
-            return recorded(now, Reload.Outcome.REJECTED, e.problems());
+            state = state.with(rejection(now, e));
+            return state.lastReload();
+        }
+    }
+
+    private Reload rejection(Instant now, InvalidConfigurationException cause) {
+        Instant copySavedAt =
+                activeFingerprint == null ? source.lastGoodSavedAt().orElse(null) : null;
+        return new Reload(now, Reload.Outcome.REJECTED, cause.problems(), waitingEdits(), copySavedAt);
+    }
+
+    private List<String> waitingEdits() {
+        try {
+            return TreeChanges.edits(
+                    SettingsTree.of(Settings.OF_FILE, activeFile, new Findings()),
+                    SettingsTree.of(Settings.OF_FILE, source.newest().tree(), new Findings()));
+        } catch (InvalidConfigurationException e) {
+            // The file cannot be parsed, which the rejection reports.
+            return List.of();
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.mqttdq.config.reload;
 
 import dev.mqttdq.config.Configuration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -23,6 +24,11 @@ interface ConfigurationSource {
     Version newest();
 
     Optional<Version> lastGood();
+
+    /** When the last good version was stored, if that is known. */
+    default Optional<Instant> lastGoodSavedAt() {
+        return Optional.empty();
+    }
 
     /** The version to start from if the newest one is rejected. */
     default Optional<Version> fallback() {

@@ -3,6 +3,7 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.source.ConfigFile;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.config.source.LastGoodFile;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 
@@ -30,6 +31,11 @@ final class FileSource implements ConfigurationSource {
     @Override
     public Optional<Version> lastGood() {
         return loader.lastGood().flatMap(LastGoodFile::text).map(this::version);
+    }
+
+    @Override
+    public Optional<Instant> lastGoodSavedAt() {
+        return loader.lastGood().flatMap(LastGoodFile::savedAt);
     }
 
     private Version version(String text) {

@@ -10,11 +10,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Compares the settings of a file before and after a save. All trees have the form of {@link SettingsTree}. */
+/** Compares the settings of a file before and after an edit. All trees have the form of {@link SettingsTree}. */
 final class TreeChanges {
+
+    private static final int MAX_LISTED_EDITS = 20;
 
     private TreeChanges() {}
 
@@ -74,9 +78,47 @@ final class TreeChanges {
         addRemoved("", before, after, removed);
         return removed.stream()
                 .filter(key -> !key.matches("bridges\\.[^.]+"))
-                .map(key -> Printable.of(key.replaceFirst("^queues\\.(?=listener)", "")))
+                .map(TreeChanges::shown)
                 .sorted()
                 .toList();
+    }
+
+    private static String shown(String key) {
+        return Printable.of(key.replaceFirst("^queues\\.(?=listener)", ""));
+    }
+
+    /** The keys that differ, each with the kind of its change. Values may be secret. */
+    static List<String> edits(Map<String, Object> before, Map<String, Object> after) {
+        List<String> edits = new ArrayList<>();
+        addEdits("", before, after, edits);
+        int omitted = edits.size() - MAX_LISTED_EDITS;
+        if (omitted > 0) {
+            edits.subList(MAX_LISTED_EDITS, edits.size()).clear();
+            edits.add("and " + omitted + " more");
+        }
+        return List.copyOf(edits);
+    }
+
+    private static void addEdits(
+            String path, Map<String, Object> before, Map<String, Object> after, List<String> edits) {
+        Set<String> keys = new TreeSet<>(before.keySet());
+        keys.addAll(after.keySet());
+        for (String key : keys) {
+            String here = SettingsTree.dotted(path, key);
+            Object old = before.get(key);
+            Object next = after.get(key);
+            // A whole bridge or user is one edit, even if it is the only one of its section.
+            boolean descends = path.isEmpty()
+                    ? old instanceof Map<?, ?> || next instanceof Map<?, ?>
+                    : old instanceof Map<?, ?> && next instanceof Map<?, ?>;
+            if (descends) {
+                addEdits(here, map(old), map(next), edits);
+            } else if (old == null || next == null) {
+                edits.add(shown(here) + (old == null ? " (added)" : " (removed)"));
+            } else if (!comparable(old).equals(comparable(next))) {
+                edits.add(shown(here) + " (changed)");
+            }
+        }
     }
 
     private static void addRemoved(

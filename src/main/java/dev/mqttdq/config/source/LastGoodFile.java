@@ -2,6 +2,7 @@ package dev.mqttdq.config.source;
 
 import dev.mqttdq.file.JsonStateFile;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ public final class LastGoodFile {
     private static final int VERSION = 1;
 
     private final String path;
+    private final Path location;
     private final JsonStateFile<Copy> stored;
     private @Nullable Copy copy;
 
@@ -22,12 +24,19 @@ public final class LastGoodFile {
     /** Writes nothing. */
     public LastGoodFile(ConfigFile file, Path dataDir) {
         path = file.path().toString();
-        stored = new JsonStateFile<>(dataDir.resolve("last-good-file.json"), VERSION, Copy.class);
+        location = dataDir.resolve("last-good-file.json");
+        stored = new JsonStateFile<>(location, VERSION, Copy.class);
         copy = stored.read().filter(found -> path.equals(found.path())).orElse(null);
     }
 
     public synchronized Optional<String> text() {
         return Optional.ofNullable(copy).map(Copy::text);
+    }
+
+    /** The copy is written only when its text changes. */
+    public Optional<Instant> savedAt() {
+        long millis = location.toFile().lastModified();
+        return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
     }
 
     public synchronized void accepted(String text) {

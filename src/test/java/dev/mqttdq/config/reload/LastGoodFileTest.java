@@ -11,8 +11,10 @@ import dev.mqttdq.testkit.WholeFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -81,6 +83,32 @@ class LastGoodFileTest {
         try (ConfigurationService service = start(GOOD + edit)) {
             assertThat(service.state().isRejected()).isTrue();
             assertThat(copy()).content().doesNotContain("typo", "base_dir");
+        }
+    }
+
+    @Test
+    void aRejectionNamesTheWaitingEditsAndTheDateOfTheCopy() throws IOException {
+        start(GOOD + "listener.users { a = \"{noop}1\", b = \"{noop}2\" }").close();
+        Instant saved = Instant.parse("2026-01-15T09:00:00Z");
+        Files.setLastModifiedTime(copy(), FileTime.from(saved));
+        String edited = GOOD + "listener.users.b = \"{noop}3\"\nbridges.b { pool_size = 2, typo = 1 }";
+
+        try (ConfigurationService service = start(edited)) {
+            Reload first = service.state().lastReload();
+            assertThat(first.copySavedAt()).isEqualTo(saved);
+            assertThat(first.waitingEdits())
+                    .containsExactly(
+                            "bridges.b.pool_size (added)", "listener.users.a (removed)", "listener.users.b (changed)");
+
+            WholeFile.write(directory.resolve("c.conf"), "bridges {");
+            Reload unparsed = service.reload().join();
+            assertThat(unparsed.copySavedAt()).isEqualTo(saved);
+            assertThat(unparsed.waitingEdits()).isEmpty();
+
+            WholeFile.write(directory.resolve("c.conf"), GOOD);
+            service.reload().join();
+            WholeFile.write(directory.resolve("c.conf"), edited);
+            assertThat(service.reload().join().copySavedAt()).isNull();
         }
     }
 
