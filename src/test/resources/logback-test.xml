@@ -4,6 +4,8 @@
   <include resource="org/springframework/boot/logging/logback/defaults.xml"/>
   <include resource="org/springframework/boot/logging/logback/console-appender.xml"/>
 
+  <turboFilter class="dev.mqttdq.loop.LateWarningFilter"/>
+
   <root level="INFO">
     <appender-ref ref="CONSOLE"/>
   </root>

@@ -14,8 +14,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RepeatedWarning {
 
+    /** The name of the threads that log suppressed repetitions. */
+    static final String LATE_THREAD = "late-warning";
+
     private static final long INTERVAL = Duration.ofSeconds(5).toNanos();
-    private static final Executor A_MINUTE_LATER = CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES);
+    private static final Executor A_MINUTE_LATER =
+            CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES, task -> new Thread(task, LATE_THREAD).start());
 
     private final LongSupplier nanoTime;
     private final Executor later;

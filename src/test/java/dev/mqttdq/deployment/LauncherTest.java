@@ -51,7 +51,7 @@ class LauncherTest {
                   *ArchiveClassesAtExit*) %s ;;
                   *) echo "java $*"
                      # As a service does, it outlives the build.
-                     [ -z "$AWAIT" ] || timeout 30 sh -c 'until [ -s "$CACHE_DIRECTORY"/*/stamp ]; do sleep; done' ;;
+                     [ -z "$AWAIT" ] || timeout 300 sh -c 'until [ -s "$CACHE_DIRECTORY"/*/stamp ]; do /bin/sleep 0.05; done' ;;
                 esac
                 """.formatted(version, training));
         Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));

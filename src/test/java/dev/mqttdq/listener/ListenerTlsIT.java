@@ -92,8 +92,8 @@ class ListenerTlsIT {
             client.sendHex("10 18 00 04 4d 51 54 54 04 c2 00 3c 00 01 78 00 01 75 00 06 73 33 63 72 65 74");
 
             client.awaitClose();
-            await().until(() -> log.text().contains("closed the connection"));
-            assertThat(log.text()).doesNotContain("733363726574", "s3cret").contains("does not use TLS");
+            await().untilAsserted(() -> assertThat(log.text()).contains("closed the connection", "does not use TLS"));
+            assertThat(log.text()).doesNotContain("733363726574", "s3cret");
         }
         fixture.awaitConnections(0);
     }
