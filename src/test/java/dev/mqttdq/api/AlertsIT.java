@@ -123,7 +123,9 @@ class AlertsIT {
             assertThat(api.send("POST", PluginApi.BASE + "/bridges/paused/pause", "")
                             .statusCode())
                     .isEqualTo(204);
-            story.lasts(1, now -> now.at(LEFT) == 0 && now.at(LOCAL) == 1);
+            story.lasts(5, now -> now.at(LEFT) == 0 && now.at(LOCAL) == 1 && now.at(LISTENER) == 1);
+            configure(CONFIGURATION.formatted(strict.address(), listener));
+            story.lasts(1, now -> now.at(LISTENER) == 0);
             try (Publisher publisher = Publisher.to(local);
                     WireClient consumer = WireClient.mqtt5(listener, "consumer")) {
                 consumer.subscribe("$queue/misunderstood/something/#");
@@ -140,8 +142,8 @@ class AlertsIT {
                 }
                 configure("bridges {");
                 story.lasts(5, now -> now.at(REJECTED) == 1);
-                configure(CONFIGURATION.formatted(strict.address(), local.port()));
-                story.lasts(5, now -> now.at(LISTENER) == 1);
+                configure(CONFIGURATION.formatted(strict.address(), listener));
+                story.lasts(5, now -> now.at(REJECTED) == 0);
                 fill(Integer.MAX_VALUE);
                 publisher.payloadBytes(MEGABYTE).publishEach(4, 1, "old/a", "other/a");
                 story.lasts(5, now -> now.at(PROBLEM) == 1 && now.at(ERROR) == 1);
@@ -190,7 +192,8 @@ class AlertsIT {
     }
 
     private ConfigurableApplicationContext start(Mosquitto local) throws IOException {
-        configure(CONFIGURATION.formatted(strict.address(), listener));
+        // Only a start leaves the listener closed; a reload with a busy port is rejected.
+        configure(CONFIGURATION.formatted(strict.address(), local.port()));
         return SpringApplication.run(
                 MqttDqApplication.class,
                 "--server.port=0",
