@@ -37,6 +37,9 @@ public interface SubscribingConnection extends MqttConnection {
     /** Whether a response may be queued behind incoming data: messages arrived recently, or backpressure is applied. */
     boolean isReceiving();
 
+    /** Whether the broker has sent a PINGRESP on this connection. */
+    boolean hasAnsweredPing();
+
     /** Whether an unanswered attempt by another user of this shared connection may have replaced the session with an empty one. */
     default boolean isSessionInDoubt() {
         return false;

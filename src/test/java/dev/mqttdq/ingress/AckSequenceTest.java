@@ -188,6 +188,11 @@ class AckSequenceTest {
         }
 
         @Override
+        public boolean hasAnsweredPing() {
+            return false;
+        }
+
+        @Override
         public boolean isReceiving() {
             throw new UnsupportedOperationException();
         }

@@ -65,6 +65,10 @@ interface BrokerPolicy {
         return false;
     }
 
+    default boolean answersSubscribe() {
+        return true;
+    }
+
     default boolean answersPing() {
         return true;
     }

@@ -268,6 +268,29 @@ class EmqxScenariosTest {
     }
 
     @Test
+    void aBrokerThatAnswersPingsIsNotLoadingItsSession() {
+        site.start(UP);
+        site.stop();
+        BrokerPolicy noSuback = new BrokerPolicy() {
+            @Override
+            public boolean answersSubscribe() {
+                return false;
+            }
+        };
+        site.local.model.policies.add(noSuback);
+        site.begin(UP + "bridges.up.filter_topic = \"b/#\"");
+        site.run(Duration.ofSeconds(40));
+
+        site.local.model.policies.remove(noSuback);
+        site.run();
+        site.local.publish("b/1", "new");
+        site.run();
+
+        assertThat(site.cloud.values("b/1")).containsExactly("new");
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
     void aStallDoesNotBunchRetainedMessagesAboveTheBrokersRate() {
         local.maxQueueLength = 5_000;
         site.start(UP + "remotes.cloud.profile = emqx, bridges.up.remote_qos = 0");

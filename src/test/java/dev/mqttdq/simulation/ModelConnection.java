@@ -125,7 +125,11 @@ final class ModelConnection implements Link.Endpoint {
                 acknowledged(session.inflight.replace(id, null));
                 reply(MqttMessageType.PUBREL, id, 0);
             }
-            case SUBSCRIBE -> subscribe((MqttSubscribeMessage) packet, id);
+            case SUBSCRIBE -> {
+                if (broker.allows(BrokerPolicy::answersSubscribe)) {
+                    subscribe((MqttSubscribeMessage) packet, id);
+                }
+            }
             case UNSUBSCRIBE -> unsubscribe((MqttUnsubscribeMessage) packet, id);
             case PINGREQ -> {
                 if (broker.allows(BrokerPolicy::answersPing)) {

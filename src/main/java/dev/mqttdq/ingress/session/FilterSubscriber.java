@@ -272,9 +272,11 @@ final class FilterSubscriber {
 
     /**
      * A resumed session sends its backlog ahead of the SUBACK. EMQX is silent while it loads a large one, and destroys it
-     * if the client connects again, so only the keep-alive may end that wait.
+     * if the client connects again, so only the keep-alive may end that wait. A ping response shows that the load is over.
      */
     private void awaitSubacks(Round round, BooleanSupplier complete) {
+        boolean mayBeLoading =
+                round.connack().sessionPresent() && !round.connection().hasAnsweredPing();
         round.schedule(SUBACK_TIMEOUT, () -> {
             if (complete.getAsBoolean()) {
                 checks.resumeEnded();
@@ -282,8 +284,7 @@ final class FilterSubscriber {
             }
             if (round.connection().isReceiving()) {
                 awaitSubacks(round, complete);
-            } else if (round.connack().sessionPresent()
-                    && !subscription.source().keepalive().isZero()) {
+            } else if (mayBeLoading && !subscription.source().keepalive().isZero()) {
                 checks.resumeIsSlow(SUBACK_TIMEOUT);
                 awaitSubacks(round, complete);
             } else {

@@ -312,6 +312,11 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     }
 
     @Override
+    public boolean hasAnsweredPing() {
+        return pipeline().outbound.confirmer.hasAnsweredPing();
+    }
+
+    @Override
     public boolean isReceiving() {
         return pipeline().keepAlive.isReceiving();
     }

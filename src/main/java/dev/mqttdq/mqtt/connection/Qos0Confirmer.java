@@ -40,6 +40,7 @@ final class Qos0Confirmer {
     private boolean overdue;
     private boolean responded;
     private boolean ignoresPings;
+    private volatile boolean answeredPing;
 
     /** Returns whether to ping ahead of any message, because earlier connections got no confirmation. */
     boolean start(ConnectionObserver observer) {
@@ -60,6 +61,11 @@ final class Qos0Confirmer {
     /** True from a response that has overtaken a ping, or from earlier connections, until the next ping response. */
     boolean ignoresPings() {
         return ignoresPings;
+    }
+
+    /** Thread-safe. */
+    boolean hasAnsweredPing() {
+        return answeredPing;
     }
 
     boolean canRequest() {
@@ -86,6 +92,7 @@ final class Qos0Confirmer {
 
     /** Returns the position that the response confirms; 0 for none. */
     long pingAnswered() {
+        answeredPing = true;
         responded();
         ignoresPings = false;
         Long position = pings.poll();

@@ -132,6 +132,12 @@ public final class SharedSubscriber extends ConnectionUser implements Subscribin
     }
 
     @Override
+    public boolean hasAnsweredPing() {
+        Attachment current = attachment;
+        return current != null && current.connection.hasAnsweredPing();
+    }
+
+    @Override
     public boolean isSessionInDoubt() {
         return sessionInDoubt;
     }
