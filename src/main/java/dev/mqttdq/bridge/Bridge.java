@@ -166,6 +166,7 @@ final class Bridge implements Running {
                         broker,
                         counters.queue(),
                         counters::failedConnects,
+                        counters::exhaustedByCloses,
                         context.sources(),
                         context.network().random())
                 : null;

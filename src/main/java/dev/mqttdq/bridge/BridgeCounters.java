@@ -62,6 +62,7 @@ final class BridgeCounters {
     private final Losses losses = new Losses(queue);
     private final ConcurrentMap<String, Long> retries = new ConcurrentHashMap<>();
     private final LongAdder bytesSent = new LongAdder();
+    private final LongAdder exhaustedByCloses = new LongAdder();
     private final DeliveryTap tap = new DeliveryTap();
     private final AtomicReference<BatchStats> batches = new AtomicReference<>(BatchStats.NONE);
     private final LongSupplier nanoTime;
@@ -144,6 +145,7 @@ final class BridgeCounters {
                 node,
                 links,
                 bytesSent,
+                exhaustedByCloses,
                 gate,
                 this::batches,
                 systemClock,
@@ -224,6 +226,10 @@ final class BridgeCounters {
     void remove() {
         registry.remove(enqueue);
         registry.remove(publish);
+    }
+
+    long exhaustedByCloses() {
+        return exhaustedByCloses.sum();
     }
 
     long failedConnects() {

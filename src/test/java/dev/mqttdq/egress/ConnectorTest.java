@@ -321,6 +321,7 @@ class ConnectorTest {
                         null,
                         new RemoteLinks(),
                         new LongAdder(),
+                        new LongAdder(),
                         SendGate.OPEN,
                         stats -> {},
                         InstantSource.system(),

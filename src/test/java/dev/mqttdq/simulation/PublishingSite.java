@@ -131,6 +131,7 @@ final class PublishingSite implements AutoCloseable {
                         null,
                         links,
                         new LongAdder(),
+                        new LongAdder(),
                         SendGate.OPEN,
                         stats -> {},
                         scheduler.clock(),

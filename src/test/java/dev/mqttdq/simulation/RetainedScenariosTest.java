@@ -143,4 +143,24 @@ class RetainedScenariosTest {
         assertThat(site.local.values("state/a")).containsExactly("from the cloud");
         assertThat(site.local.values("state/b")).containsExactly("from the site");
     }
+
+    @Test
+    void aRejectedMessageDoesNotCancelTheNextRestore() {
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onPublish(ModelConnection from, ModelBroker.Publication message, int id, boolean duplicate) {
+                return message.topic().equals("state/denied") ? Verdict.reject(0x87) : Verdict.ACCEPT;
+            }
+        });
+        site.local.retain(1, "state/a", "on");
+        site.start(UP + "bridges.up.max_publish_retries = 1");
+        site.local.publish("state/denied", "x");
+        site.run();
+        assertThat(site.bridge("up").counts().drop()).isOne();
+
+        site.cloud.restart();
+        site.run();
+
+        assertThat(site.cloud.values("state/a")).containsExactly("on");
+    }
 }

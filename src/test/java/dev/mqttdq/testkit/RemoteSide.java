@@ -74,6 +74,7 @@ public final class RemoteSide implements AutoCloseable {
                         null,
                         links,
                         new LongAdder(),
+                        new LongAdder(),
                         SendGate.OPEN,
                         stats -> {},
                         InstantSource.system(),

@@ -75,7 +75,7 @@ final class RestoreSchedule {
     /** The pause that follows the delivery of the last restore, and how much of it has passed. */
     private int pauseChecks;
 
-    private long pausedChecks;
+    private long checksSinceDelivery;
 
     RestoreSchedule(String precedence) {
         this.precedence = precedence;
@@ -108,7 +108,7 @@ final class RestoreSchedule {
         } else if (totals.dequeued() < restoreEnd) {
             pauseChecks = Math.min(MAX_PAUSE_CHECKS, pauseChecks + PAUSE_PER_DELIVERY_CHECK);
         } else {
-            pausedChecks++;
+            checksSinceDelivery++;
         }
     }
 
@@ -144,7 +144,7 @@ final class RestoreSchedule {
         dueChecks = due ? dueChecks + 1 : 0;
         boolean mayBePoison =
                 !hasGap() && !hadOutage() && checksSinceReconnect < SETTLED_CHECKS && dueChecks < STABLE_CHECKS;
-        if (mayBePoison || pausedChecks < pauseChecks) {
+        if (mayBePoison || checksSinceDelivery < pauseChecks) {
             return false;
         }
         // On a flapping link, restores must not pile up in the queue.
@@ -163,7 +163,7 @@ final class RestoreSchedule {
         dueChecks = 0;
         if (justRequested) {
             pauseChecks = Math.min(MAX_PAUSE_CHECKS, 2 * pauseChecks + 1);
-            pausedChecks = 0;
+            checksSinceDelivery = 0;
             expectBacklog();
         }
         return justRequested;

@@ -40,6 +40,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     private final IngressAdapter ingress;
     private final QueueCounters queue;
     private final LongSupplier failedConnects;
+    private final LongSupplier exhaustedByCloses;
     private final RunningSources sources;
     private final RestoreSchedule schedule;
 
@@ -76,6 +77,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
             IngressAdapter ingress,
             QueueCounters queue,
             LongSupplier failedConnects,
+            LongSupplier exhaustedByCloses,
             RunningSources sources,
             RandomGenerator random) {
         run = Long.toHexString(random.nextLong());
@@ -83,6 +85,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         this.ingress = ingress;
         this.queue = queue;
         this.failedConnects = failedConnects;
+        this.exhaustedByCloses = exhaustedByCloses;
         this.sources = sources;
         // If both sides may have changed unnoticed, the remote's value wins, because other sites share it.
         schedule = new RestoreSchedule((settings.source().isLocal() ? "2" : "1") + settings.name());
@@ -167,7 +170,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         }
         lastRemoved = removed;
         wasPoisonSuspected = isPoisonSuspected(connectors);
-        return removedSuspects + queue.drop(DropReason.HUNG_UP) + queue.drop(DropReason.RETRIES_EXHAUSTED);
+        return removedSuspects + queue.drop(DropReason.HUNG_UP) + exhaustedByCloses.getAsLong();
     }
 
     private static boolean isPoisonSuspected(List<ConnectorSnapshot> connectors) {

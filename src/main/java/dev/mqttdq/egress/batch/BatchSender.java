@@ -228,6 +228,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
         BatchPacker.Packed batch = delivery.batch();
         refusals.rejected(batch);
         if (deadLetter != null && batch.messages() == 1) {
+            outcomes().countIfExhaustedByCloses(deadLetter, cause);
             drop(delivery, deadLetter, String.valueOf(cause.getMessage()));
             resendAfter(Duration.ZERO);
         } else {

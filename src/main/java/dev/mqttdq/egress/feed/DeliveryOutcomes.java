@@ -74,6 +74,13 @@ public final class DeliveryOutcomes {
         }
     }
 
+    /** Call it for each message that is dead-lettered after a failed attempt. A rejection leaves the connection open. */
+    public void countIfExhaustedByCloses(DropReason reason, RemoteException cause) {
+        if (reason == DropReason.RETRIES_EXHAUSTED && cause.disconnect() != null) {
+            context.sending().exhaustedByCloses().increment();
+        }
+    }
+
     /** Discards an expired message, and dead-letters any other. */
     public void drop(PartitionFeed feed, StoredMessage stored, DropReason reason, int attempts, String detail) {
         if (attempts > 0) {

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param publishLatency receives each delivered message, and the time from sending to acknowledgement
  * @param deadLetters receives undeliverable messages
  * @param node the name of this instance in a cluster; null otherwise
+ * @param exhaustedByCloses counts the messages whose last allowed attempt ended with the connection
  * @param batches receives the figures of each batch that is sent
  * @param systemClock for the arrival times that the remote sees
  * @param delivered receives each delivered message, in order per topic
@@ -32,6 +33,7 @@ public record SendingContext(
         @Nullable String node,
         RemoteLinks links,
         LongAdder bytesSent,
+        LongAdder exhaustedByCloses,
         SendGate gate,
         Consumer<BatchStats> batches,
         InstantSource systemClock,

@@ -45,6 +45,7 @@ public final class Delivery extends Transmission {
     public void deadLetter(DropReason reason, RemoteException cause) {
         resolve();
         String detail = cause.getMessage() + (reason == DropReason.HUNG_UP ? PublishFailure.poisonHint(publish()) : "");
+        sender.outcomes().countIfExhaustedByCloses(reason, cause);
         sender.outcomes().drop(feed, message, reason, number(), detail);
     }
 }

@@ -76,6 +76,7 @@ class DeliveryTest {
                     null,
                     new RemoteLinks(),
                     new LongAdder(),
+                    new LongAdder(),
                     SendGate.OPEN,
                     stats -> {},
                     InstantSource.system(),
