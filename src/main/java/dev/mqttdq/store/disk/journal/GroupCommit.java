@@ -27,10 +27,10 @@ final class GroupCommit {
     /** Below this, another fsync is cheaper than waiting for other threads. */
     private static final long SLOW_NANOS = Duration.ofMillis(2).toNanos();
 
-    /** The pause and the leader's wait end after these shares of the last fsync's duration, counted from its end. */
-    private static final double PAUSE_SHARE = 0.2;
+    /** The pause and the leader's wait end after these shares of an fsync's duration, counted from the last one's end. */
+    private static final double PAUSE_SHARE = 0.5;
 
-    private static final double GATHER_SHARE = 0.35;
+    private static final double GATHER_SHARE = 0.7;
 
     private enum State {
         IDLE,
@@ -51,7 +51,10 @@ final class GroupCommit {
     private long flushes;
     private long lastFlushNanos;
     private long flushedAtNanos;
-    private boolean slow;
+
+    /** The shorter of the last two. A single long fsync only means that it had to wait for another, or for a processor. */
+    private long usualFlushNanos;
+
     private volatile @Nullable Thread leader;
 
     /** @param maxWait zero if all partitions run on one thread */
@@ -62,7 +65,7 @@ final class GroupCommit {
 
     /** Waits for a slow fsync in progress and for the pause after it. Returns whether it has waited. */
     synchronized boolean awaitFlush(Object partition) {
-        if (!slow || (state != State.FLUSHING && remainingNanos(PAUSE_SHARE) <= 0)) {
+        if (!isSlow() || (state != State.FLUSHING && remainingNanos(PAUSE_SHARE) <= 0)) {
             return false;
         }
         expected.add(partition);
@@ -77,12 +80,16 @@ final class GroupCommit {
         return true;
     }
 
+    private boolean isSlow() {
+        return maxWaitNanos > 0 && usualFlushNanos >= SLOW_NANOS;
+    }
+
     private long remainingNanos(double share) {
         // A single publisher must not wait for itself, even if it alternates between partitions.
-        if (!slow || expected.size() < 2) {
+        if (!isSlow() || expected.size() < 2) {
             return 0;
         }
-        return flushedAtNanos + (long) (share * Math.min(2 * maxWaitNanos, lastFlushNanos)) - nanoTime.getAsLong();
+        return flushedAtNanos + (long) (share * Math.min(2 * maxWaitNanos, usualFlushNanos)) - nanoTime.getAsLong();
     }
 
     /** Returns once the partition's writes are durable, or this thread has run the fsync, whose failure it rethrows. */
@@ -135,8 +142,7 @@ final class GroupCommit {
 
     private synchronized void flushed(long startNanos) {
         flushedAtNanos = nanoTime.getAsLong();
-        // One long fsync on a fast device only means that the thread was not scheduled.
-        slow = maxWaitNanos > 0 && Math.min(lastFlushNanos, flushedAtNanos - startNanos) >= SLOW_NANOS;
+        usualFlushNanos = Math.min(lastFlushNanos, flushedAtNanos - startNanos);
         lastFlushNanos = flushedAtNanos - startNanos;
         flushes++;
         state = State.IDLE;
