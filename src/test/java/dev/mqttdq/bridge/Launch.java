@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The ways in which users start the packaged jar, for benchmarks. */
 enum Launch {
@@ -29,6 +30,15 @@ enum Launch {
         line.addAll(options);
         line.addAll(List.of("-jar", PACKAGED.toString()));
         return line;
+    }
+
+    /** The launcher's next start is then like the first after an upgrade. */
+    static void invalidateArchive() throws IOException {
+        try (Stream<Path> caches = Files.list(INSTALLED.resolve("cache"))) {
+            for (Path cache : caches.toList()) {
+                Files.delete(cache.resolve("stamp"));
+            }
+        }
     }
 
     ServiceProcess.Builder applyTo(ServiceProcess.Builder service) throws IOException {

@@ -6,6 +6,7 @@ import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -79,11 +80,15 @@ final class RestartBench {
         }
     }
 
-    private void run(Launch launch, boolean withOutage) throws InterruptedException {
+    private void run(Launch launch, boolean withOutage) throws IOException, InterruptedException {
         try {
             service.awaitReady();
             await().until(() -> service.bridge("up").path("status").asString().equals("ok"));
             report("mqtt-dq restarts", launch, withTraffic(this::restartService));
+            if (launch != Launch.JAR) {
+                Launch.invalidateArchive();
+                report("mqtt-dq restarts without its archive", launch, withTraffic(this::restartService));
+            }
             if (withOutage) {
                 local.stop();
                 TimeUnit.SECONDS.sleep(OUTAGE.toSeconds());
