@@ -281,7 +281,7 @@ class ListenerIsolationIT {
                 .doesNotContain("unused");
         await().atMost(Duration.ofMinutes(2))
                 .pollInterval(Duration.ofSeconds(1))
-                .until(() -> service.management("/actuator/prometheus").body().contains("mqtt_dq_orphaned_queues 1.0"));
+                .until(() -> service.management("/actuator/prometheus").body().contains("mqtt_dq_orphaned_queues 2.0"));
     }
 
     private static MqttMessageBuilders.ConnectBuilder withWill(MqttMessageBuilders.ConnectBuilder connect, String id) {
