@@ -6,6 +6,7 @@ import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.mqtt.connection.Packets;
 import dev.mqttdq.response.ListenerView;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -23,6 +24,7 @@ import io.netty.handler.codec.mqtt.MqttReasonCodes.PubAck;
 import io.netty.handler.codec.mqtt.MqttSubscribeMessage;
 import io.netty.handler.codec.mqtt.MqttTopicSubscription;
 import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
+import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.timeout.IdleState;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.NetUtil;
@@ -48,6 +50,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     private static final Logger log = LoggerFactory.getLogger(ClientHandler.class);
 
     private final Channel channel;
+    private final ChannelHandlerContext consolidation;
     private final ClientName name;
     private final @Nullable Secret hash;
     private final boolean mqtt5;
@@ -75,6 +78,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         this.session = session;
         this.hash = hash;
         this.context = context;
+        consolidation = channel.pipeline().context(FlushConsolidationHandler.class);
         name = session.name();
         since = context.clock().instant();
         willDelay = request.willDelay();
@@ -238,12 +242,26 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
 
     /** @param responses how many it counts as while the client has not read it */
     void respond(Object packets, int responses) {
+        if (write(packets, responses)) {
+            channel.flush();
+        }
+    }
+
+    /** Skips the consolidation of flushes, whose second pass over many connections finds none in the processor's cache. */
+    void respondAtOnce(ByteBuf packets, int responses) {
+        if (write(packets, responses)) {
+            consolidation.flush();
+        }
+    }
+
+    private boolean write(Object packets, int responses) {
         unreadAnswers += responses;
         if (unreadAnswers > context.limits().unreadAnswers()) {
             violated(Disconnect.QUOTA_EXCEEDED, "too many unread responses");
-            return;
+            return false;
         }
-        channel.writeAndFlush(packets).addListener(written -> unreadAnswers -= responses);
+        channel.write(packets).addListener(written -> unreadAnswers -= responses);
+        return true;
     }
 
     /** Closes the connection if the client is no longer authorized after a change of users or rules. */

@@ -268,7 +268,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         } else if (unread != null && framer.isPaused()) {
             session.stalls().waitsFor(unread.topic());
         }
-        client.respond(packets, 1 + packets.readableBytes() / BYTES_PER_RESPONSE);
+        client.respondAtOnce(packets, 1 + packets.readableBytes() / BYTES_PER_RESPONSE);
         if (closed) {
             client.violated(Disconnect.UNSPECIFIED_ERROR, "MQTT 3 has no other way to refuse a message");
         }
