@@ -6,6 +6,7 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.simulation.PublishingSite.Outbound;
@@ -112,5 +113,47 @@ class ParkingScenariosTest {
         settings.maxPublishRetries(2).hangUpTimeout(Duration.ZERO);
 
         assertThat(parkFor(ofMinutes(2), 3).dropped()).hasSize(3);
+    }
+
+    private Outbound reject(String... topics) {
+        site.restrictions.denies = List.of(topics)::contains;
+        Outbound bridge = site.start(settings.version(ProtocolVersion.V5));
+        List.of(topics).forEach(topic -> bridge.append(topic, 0, Qos.AT_LEAST_ONCE));
+        site.run(ofMinutes(2));
+        return bridge;
+    }
+
+    @Test
+    void aRejectedTopicStaysInTheStatusAcrossReconnects() {
+        Outbound bridge = reject("a");
+
+        for (int cut = 0; cut < 5; cut++) {
+            site.link.cut();
+            site.run(ofSeconds(2));
+            assertThat(connector(bridge).problem()).contains("a was refused");
+        }
+    }
+
+    @Test
+    void aRejectedTopicStaysInTheStatusWhenAnotherIsAccepted() {
+        Outbound bridge = reject("a", "b");
+
+        site.restrictions.denies = "b"::equals;
+        site.runUntil("one is settled", ofMinutes(2), () -> bridge.queued() == 1);
+        site.run(ofSeconds(1));
+
+        assertThat(connector(bridge).problem()).contains("b was refused");
+    }
+
+    @Test
+    void deletingARejectedMessageEndsTheProblem() {
+        Outbound bridge = reject("a");
+        bridge.connectors().pause(true);
+        site.run(ofSeconds(2));
+
+        bridge.partitions().get(0).delete(List.of(0L)).join();
+        bridge.connectors().pause(false);
+
+        site.runUntil("it is healthy", ofSeconds(2), () -> connector(bridge).problem() == null);
     }
 }

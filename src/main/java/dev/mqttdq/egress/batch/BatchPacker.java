@@ -141,7 +141,7 @@ final class BatchPacker {
                 room = Math.max(1, room);
                 cursor.feed.readNext();
             }
-            if (cursor.collect(room, message -> outcomes.published(cursor.feed, message, 1, now))) {
+            if (cursor.collect(room, message -> outcomes.published(cursor.feed, message, now))) {
                 collectedAt = now;
             }
             cursor.feed.recordPublished();

@@ -68,6 +68,8 @@ public final class BatchSender extends Sender<BatchDelivery> {
     /** The same for the size of a batch, after the receiver was full. It doubles with each settled batch, before their number grows. */
     private long maxBytesAfterFull = Long.MAX_VALUE;
 
+    private @Nullable DeliveryProblem rejection;
+
     public BatchSender(Parts parts, BridgeSettings settings) {
         super(parts, settings);
         topic = Objects.requireNonNull(settings.batch().topic());
@@ -194,13 +196,13 @@ public final class BatchSender extends Sender<BatchDelivery> {
                 section.cursor().settled(section);
                 section.messages()
                         .forEach(message ->
-                                outcomes().published(section.cursor().feed, message, 1, delivery.sentAtNanos()));
+                                outcomes().published(section.cursor().feed, message, delivery.sentAtNanos()));
             }
             refusals.delivered(delivery.batch());
             sizes.confirmed(delivery.batch().payload().length, now());
 
             grow(delivery.batch().payload().length);
-            outcomes().clearRejection();
+            rejection = null;
             progressed();
         }
         pump.runSoon();
@@ -232,7 +234,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
             drop(delivery, deadLetter, String.valueOf(cause.getMessage()));
             resendAfter(Duration.ZERO);
         } else {
-            outcomes().rejected(topic, refusals.failuresInARow(), cause);
+            rejection = outcomes().rejected(topic, refusals.failuresInARow(), cause);
             // A half may well be accepted, so only a batch that cannot be split any further backs off.
             resendAfter(
                     batch.messages() > 1
@@ -244,6 +246,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
     private void drop(BatchDelivery single, DropReason reason, String cause) {
         StreamCursor.Section section = single.batch().first();
         outcomes().drop(section.cursor().feed, section.messages().get(0), reason, single.number(), cause);
+        rejection = null;
         refusals.clear();
     }
 
@@ -277,6 +280,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
                 park(oldest, reason);
             } else if (suspected) {
                 refusals.suspected(oldest.batch());
+                rejection = null;
             }
         }
         requeue(reason);
@@ -475,9 +479,11 @@ public final class BatchSender extends Sender<BatchDelivery> {
                 return missing;
             }
         }
-        DeliveryProblem rejection = super.problem();
-        return rejection != null || refusals.failuresInARow() < 2 || packer.waitingMessages() + unsettled.size() == 0
-                ? rejection
+        if (rejection != null && hasMessages()) {
+            return rejection;
+        }
+        return refusals.failuresInARow() < 2 || packer.waitingMessages() + unsettled.size() == 0
+                ? null
                 : new DeliveryProblem(
                         DeliveryProblem.Cause.POISON_SUSPECTED,
                         "the connection fails after publishing to " + Printable.of(topic)

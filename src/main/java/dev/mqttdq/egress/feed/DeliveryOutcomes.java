@@ -22,23 +22,13 @@ public final class DeliveryOutcomes {
     private final String bridge;
     private final ConnectorContext context;
 
-    private @Nullable DeliveryProblem rejection;
-
     public DeliveryOutcomes(String bridge, ConnectorContext context) {
         this.bridge = bridge;
         this.context = context;
     }
 
-    /** Describes a message that the remote keeps rejecting; null if there is none. */
-    public @Nullable DeliveryProblem rejection() {
-        return rejection;
-    }
-
-    public void clearRejection() {
-        rejection = null;
-    }
-
-    public void published(PartitionFeed feed, StoredMessage stored, int attempt, long sentAtNanos) {
+    public void published(PartitionFeed feed, StoredMessage stored, long sentAtNanos) {
+        feed.endRejection(stored);
         feed.settle(stored, Settlement.PUBLISHED);
         context.sending().delivered().accept(stored);
         context.sending()
@@ -46,13 +36,10 @@ public final class DeliveryOutcomes {
                 .accept(
                         stored.message(),
                         Duration.ofNanos(context.runtime().loop().nanoTime() - sentAtNanos));
-        if (attempt > 1) {
-            rejection = null;
-        }
     }
 
-    /** The remote has rejected a message, which will be retried. */
-    public void rejected(String remoteTopic, int attempt, RemoteException cause) {
+    /** The remote has rejected a message, which will be retried. Returns the problem to show, if any. */
+    public @Nullable DeliveryProblem rejected(String remoteTopic, int attempt, RemoteException cause) {
         countRetries(cause.reason(), 1);
         String event = "a message for " + Printable.of(remoteTopic) + " was " + cause.getMessage();
         context.refusals()
@@ -63,9 +50,7 @@ public final class DeliveryOutcomes {
                         attempt,
                         RepeatedWarning.suppressed(suppressed)));
         // A single rejection may be a brief overload.
-        if (attempt > 1) {
-            rejection = new DeliveryProblem(DeliveryProblem.Cause.REJECTED, event);
-        }
+        return attempt > 1 ? new DeliveryProblem(DeliveryProblem.Cause.REJECTED, event) : null;
     }
 
     public void countRetries(Reason reason, long messages) {
@@ -84,7 +69,7 @@ public final class DeliveryOutcomes {
     /** Discards an expired message, and dead-letters any other. */
     public void drop(PartitionFeed feed, StoredMessage stored, DropReason reason, int attempts, String detail) {
         if (attempts > 0) {
-            rejection = null;
+            feed.endRejection(stored);
         }
 
         BridgeMessage message = stored.message();

@@ -17,10 +17,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +43,11 @@ public final class PartitionFeed {
     /** Reading also stops when delivered and deferred messages have alternated this often. */
     private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps();
 
+    /** The status names one topic. Any beyond these is reported again at its next retry. */
+    private static final int MAX_REJECTIONS = 32;
+
+    private record Rejection(long offset, DeliveryProblem problem) {}
+
     private final PartitionQueue queue;
     private final EventLoop loop;
     private final Runnable wakeUp;
@@ -57,6 +64,9 @@ public final class PartitionFeed {
 
     /** The weight of each message whose dead letter is being written, by offset. These survive a rewind. */
     private final Map<Long, Integer> deadLettering = new HashMap<>();
+
+    /** The topics that the remote keeps rejecting. These survive a rewind. */
+    private final Map<String, Rejection> rejections = new LinkedHashMap<>();
 
     /** The last message that has left the read-ahead since the rewind. */
     private long lastOffset = -1;
@@ -233,16 +243,40 @@ public final class PartitionFeed {
         return attempts.hasSuspects();
     }
 
-    /** Forgets the suspects and hang-ups whose messages have left the store in the meantime. */
+    /** Forgets the suspects, hang-ups and rejections whose messages have left the store in the meantime. */
     public void forgetDropped() {
         boolean exhausted = inflight.isEmpty() && isExhausted();
         if (exhausted) {
             attempts.clearSuspects();
         }
+        BiPredicate<String, Long> gone =
+                (topic, offset) -> !parked.contains(topic) && (exhausted || lastOffset > offset);
         attempts.hangUps()
                 .entrySet()
-                .removeIf(entry -> !parked.contains(entry.getKey())
-                        && (exhausted || lastOffset > entry.getValue().offset()));
+                .removeIf(entry -> gone.test(entry.getKey(), entry.getValue().offset()));
+        rejections
+                .entrySet()
+                .removeIf(entry -> gone.test(entry.getKey(), entry.getValue().offset)
+                        && !inflight.contains(entry.getValue().offset));
+    }
+
+    /** The problem lasts until the remote accepts a message of this topic, or the message leaves the queue. */
+    public void reportRejection(StoredMessage message, DeliveryProblem problem) {
+        String topic = message.message().topic();
+        if (rejections.size() < MAX_REJECTIONS || rejections.containsKey(topic)) {
+            rejections.put(topic, new Rejection(message.offset(), problem));
+        }
+    }
+
+    void endRejection(StoredMessage message) {
+        if (!rejections.isEmpty()) {
+            rejections.remove(message.message().topic());
+        }
+    }
+
+    /** Null unless the remote keeps rejecting a topic. */
+    public @Nullable DeliveryProblem rejection() {
+        return rejections.isEmpty() ? null : rejections.values().iterator().next().problem;
     }
 
     public void sent(StoredMessage message) {

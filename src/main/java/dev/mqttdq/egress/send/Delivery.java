@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.send;
 
+import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
@@ -25,13 +26,16 @@ public final class Delivery extends Transmission {
     @Override
     public void settle() {
         resolve();
-        sender.outcomes().published(feed, message, number(), sentAtNanos());
+        sender.outcomes().published(feed, message, sentAtNanos());
     }
 
     @Override
     public void retryAfter(Duration delay, RemoteException cause) {
         resolve();
-        sender.outcomes().rejected(publish().topic(), number(), cause);
+        DeliveryProblem problem = sender.outcomes().rejected(publish().topic(), number(), cause);
+        if (problem != null) {
+            feed.reportRejection(message, problem);
+        }
         feed.retryLater(message, delay);
     }
 

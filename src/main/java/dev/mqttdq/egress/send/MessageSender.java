@@ -131,6 +131,17 @@ public final class MessageSender extends Sender<Delivery> {
     }
 
     @Override
+    public @Nullable DeliveryProblem problem() {
+        for (PartitionFeed feed : feeds.all()) {
+            DeliveryProblem rejection = feed.rejection();
+            if (rejection != null) {
+                return rejection;
+            }
+        }
+        return null;
+    }
+
+    @Override
     protected int countClose() {
         return feeds.all().stream().mapToInt(PartitionFeed::countClose).max().orElse(0);
     }

@@ -197,9 +197,7 @@ public abstract class Sender<T extends Transmission> {
     }
 
     /** Why messages are not delivered although the connection works; null if there is no such problem. */
-    public @Nullable DeliveryProblem problem() {
-        return outcomes.rejection();
-    }
+    public abstract @Nullable DeliveryProblem problem();
 
     public void reconfigure(BridgeSettings settings) {
         this.settings = settings;
@@ -214,7 +212,6 @@ public abstract class Sender<T extends Transmission> {
         bytesCounted = 0;
         ackTimeout.restart();
         window.open(limits);
-        outcomes.clearRejection();
         if (retryFailed) {
             // On a slow link, reconnecting could use up the time that is meant for the other topics.
             retryFailed = false;
