@@ -425,13 +425,13 @@ final class Ledger {
             return;
         }
         reach.checked(Invariant.NO_LOSS);
-        // Without a receipt, a newer value may replace one that the receiver has only begun to write.
-        boolean mayBeReplaced = route.batched()
+        // Without a receipt, a limit or a newer value may drop a message that the receiver has only begun to write.
+        boolean replaced = route.keepsLatest() && newestStored.getOrDefault(message.topic, message).id > message.id;
+        boolean mayBeDropped = route.batched()
                 && route.receipts()
-                && route.keepsLatest()
                 && message.receptions == 0
-                && newestStored.getOrDefault(message.topic, message).id > message.id;
-        if ((!delivered || mayBeReplaced) && message.excuse == null) {
+                && (replaced || isTooOld(message, route) || isOverflowing(route, log));
+        if ((!delivered || mayBeDropped) && message.excuse == null) {
             requireCauseOfDrop(message, route, log);
         }
     }
