@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -266,6 +267,19 @@ class HangUpScenariosTest {
         site.run(ofSeconds(10));
 
         assertThat(site.connectionAttempts).isBetween(8, 12);
+    }
+
+    @Test
+    void anAcknowledgementEndsTheBackOffOfOverduePoisonMessages() throws IOException {
+        closeOnLargeMessages();
+        start(1, 20, "bridges.up.pool_size = 1");
+        IntStream.range(0, 5).forEach(topic -> site.local.publish("data/t" + topic, LARGE));
+        // Nothing is accepted after the first two dead letters, so the other timeouts are long overdue.
+        site.runUntil(ofMinutes(12), () -> counts().drop() == 2);
+        publish(5, 5, Duration.ZERO);
+
+        site.runUntil(ofSeconds(50), () -> counts().publish() == 5);
+        assertThat(counts().drop()).isEqualTo(5);
     }
 
     private void closeOnLargeMessages() {

@@ -174,6 +174,10 @@ public final class HangUpPolicy {
             if (last != null && sentAtNanos - last.lastNanos() > 0) {
                 lastHangUp = null;
                 acceptedAtNanos = sentAtNanos;
+                if (timeoutsInARow > 0) {
+                    // Other timeouts have only waited for this acknowledgement.
+                    turns.endBackOff(sentAtNanos);
+                }
                 timeoutsInARow = 0;
                 turns.accepted();
             }

@@ -74,7 +74,12 @@ public final class RetryTurns {
         nextTurnNanos = now;
     }
 
-    /** Ends the back-off of all parked topics. */
+    /** Makes the retries of all parked topics due. They still wait for their turns. */
+    synchronized void endBackOff(long now) {
+        releasedAtNanos = now;
+    }
+
+    /** Ends the back-off of all parked topics, and begins the next turn. */
     public synchronized void release(long now) {
         releasedAtNanos = now;
         nextTurnNanos = now;
