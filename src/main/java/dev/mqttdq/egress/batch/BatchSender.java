@@ -479,7 +479,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
                 return missing;
             }
         }
-        if (rejection != null && hasMessages()) {
+        if (rejection != null && refusals.failuresInARow() > 1 && (hasMessages() || packer.waitingMessages() > 0)) {
             return rejection;
         }
         return refusals.failuresInARow() < 2 || packer.waitingMessages() + unsettled.size() == 0
