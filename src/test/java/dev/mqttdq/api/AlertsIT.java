@@ -123,7 +123,7 @@ class AlertsIT {
             assertThat(api.send("POST", PluginApi.BASE + "/bridges/paused/pause", "")
                             .statusCode())
                     .isEqualTo(204);
-            story.lasts(5, now -> now.at(LEFT) == 0 && now.at(LOCAL) == 1 && now.at(LISTENER) == 1);
+            story.lasts(5, now -> now.at(LEFT) == 0 && now.at(LISTENER) == 1 && hasStarted(now));
             configure(CONFIGURATION.formatted(strict.address(), listener));
             story.lasts(1, now -> now.at(LISTENER) == 0);
             try (Publisher publisher = Publisher.to(local);
@@ -143,7 +143,10 @@ class AlertsIT {
                 configure("bridges {");
                 story.lasts(5, now -> now.at(REJECTED) == 1);
                 configure(CONFIGURATION.formatted(strict.address(), listener));
-                story.lasts(5, now -> now.at(REJECTED) == 0);
+            }
+            // A silent consumer would hide the queue's own problem.
+            story.lasts(5, now -> now.at(REJECTED) == 0 && now.at(PROBLEM) == 0);
+            try (Publisher publisher = Publisher.to(local)) {
                 fill(Integer.MAX_VALUE);
                 publisher.payloadBytes(MEGABYTE).publishEach(4, 1, "old/a", "other/a");
                 story.lasts(5, now -> now.at(PROBLEM) == 1 && now.at(ERROR) == 1);
@@ -204,6 +207,14 @@ class AlertsIT {
                 "--mqtt-dq.data-dir=" + volume,
                 "--mqtt-dq.config-file=" + directory.resolve("bridges.conf"),
                 "--mqtt-dq.local.server=" + local.address());
+    }
+
+    private static boolean hasStarted(AlertStory.Look now) {
+        return now.at(LOCAL) == 1
+                && now.values().keySet().stream()
+                        .allMatch(name -> name.contains("_local_connected{")
+                                ? now.at(name) == 1
+                                : !name.contains("status=\"error\"") || now.at(name) == 0);
     }
 
     private static int port(ConfigurableApplicationContext service, String property) {
