@@ -133,6 +133,10 @@ final class LastingBridgeFaults {
         /** The original, and the copy of a restore that was due already. */
         private static final int MAX_COPIES = 2;
 
+        /** Bounds the length of the phase. */
+        private static final int MAX_DOUBLINGS = 3;
+
+        private final int earlierDeadLetters = world.ledger.deadLettersInARow(BRIDGE);
         private Message retained;
 
         @Override
@@ -154,7 +158,11 @@ final class LastingBridgeFaults {
         /** The first dead letter may be the one that no message follows, and a retry waits for up to a minute. */
         @Override
         public Duration extraTime() {
-            return scenario.bridge(BRIDGE).hangUpTimeout().multipliedBy(2).plusMinutes(1);
+            long second = 1L << Math.min(MAX_DOUBLINGS, earlierDeadLetters);
+            return scenario.bridge(BRIDGE)
+                    .hangUpTimeout()
+                    .multipliedBy(Math.max(1, second / 2) + second)
+                    .plusMinutes(1);
         }
 
         @Override

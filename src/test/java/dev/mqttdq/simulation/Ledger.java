@@ -41,6 +41,7 @@ final class Ledger {
 
     private static final String AROUND_FAULT = "it was settled around a crash or disk fault";
 
+    private static final String DROPPED = "was dropped as configured, before a fault undid that";
     private static final String DISABLED = "its bridge was disabled";
 
     final Reach reach = new Reach();
@@ -59,6 +60,7 @@ final class Ledger {
     private final Map<String, Message> newestWritten = new HashMap<>();
     private final Map<String, Message> newestStored = new HashMap<>();
     private final Map<String, Long> lastDeliveryAt = new HashMap<>();
+    private final Map<String, Integer> deadLettersInARow = new HashMap<>();
     private final Map<String, Long> lastExplained = new HashMap<>();
     /** Bridges that were disabled and have not subscribed again yet. */
     private final Set<String> purging = new HashSet<>();
@@ -381,6 +383,14 @@ final class Ledger {
                 message,
                 message.attempts);
         message.excuse("is a dead letter");
+        if (!message.provenDefective) {
+            deadLettersInARow.merge(message.route, 1, Integer::sum);
+        }
+    }
+
+    /** The route's dead letters without proof since its last delivery. Each doubles the wait for the next. */
+    int deadLettersInARow(String route) {
+        return deadLettersInARow.getOrDefault(route, 0);
     }
 
     /** Only proof or a setting may give a message up. */
@@ -468,7 +478,7 @@ final class Ledger {
 
     private void dropped(Message message, Event cause) {
         reach.occurred(cause);
-        message.excuse("was dropped as configured, before a fault undid that");
+        message.excuse(DROPPED);
     }
 
     private void recordSettlement(Message message) {
@@ -532,6 +542,7 @@ final class Ledger {
         require(topic.equals((route.queue() ? "" : "out/") + message.topic), "%s was delivered to %s", message, topic);
         explained(message.route);
         lastDeliveryAt.put(message.route, scheduler.nanoTime());
+        deadLettersInARow.remove(message.route);
         lastDelivered.put(message.topic, message);
         require(
                 duplicates.delivered(message, connection),
@@ -692,6 +703,9 @@ final class Ledger {
         }
         if (DISABLED.equals(last.excuse) && last.batchDelayed) {
             return "a delayed batch overwrote it, whose sender had been purged";
+        }
+        if (DROPPED.equals(last.excuse) && last.batchDelayed) {
+            return "a delayed batch overwrote it, whose sender had dropped it as configured";
         }
         if (last.inDelayedBatch) {
             return "a delayed batch without receipts overwrote it";
