@@ -114,6 +114,24 @@ class FlappingLinkScenariosTest {
         site.runUntil(ofSeconds(20), () -> site.bridge("up").counts().publish() == 1);
     }
 
+    /** Each cut comes half a round trip after the message is sent. */
+    @ParameterizedTest
+    @CsvSource({"8, false", "16, true"})
+    void cutsThatAreTooEarlyForAResponseRaiseSuspicionLater(int cuts, boolean suspected) throws IOException {
+        site.start(UP + "bridges.up { pool_size = 1, connect_on_demand = false }");
+        site.run(ofSeconds(5));
+        publishLive(1, 1);
+        site.run(ofSeconds(5));
+        site.uplink.onConnect = connection -> site.scheduler.after(ofMillis(900), connection::reset);
+        site.uplink.cut();
+
+        publishLive(1, 1);
+        site.runUntil(ofMinutes(10), () -> site.bridge("up").connectors().get(0).reconnects() > cuts);
+
+        assertThat(site.bridge("up").connectors().toString().contains("fails after publishing"))
+                .isEqualTo(suspected);
+    }
+
     @Test
     void idleConnectionsDoNotDelayARareMessage() throws IOException {
         startAndFlap(1, UP);

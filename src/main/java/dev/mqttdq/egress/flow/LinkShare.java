@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class LinkShare implements AutoCloseable {
 
     private static final long QUEUEING_THRESHOLD = Duration.ofMillis(20).toNanos();
+    private static final long LONG_RTT_NANOS = Duration.ofMillis(250).toNanos();
     private static final int SMOOTHING = 8;
 
     private final RemoteLink link;
@@ -134,6 +135,11 @@ public final class LinkShare implements AutoCloseable {
     /** Includes queueing; 0 before the first acknowledgement. */
     public long rttNanos() {
         return smoothedRtt;
+    }
+
+    /** Whether the remote cannot have responded within this time. On a short link, scheduling delays hide that. */
+    public boolean isBelowRoundTrip(long nanos) {
+        return minRtt != Long.MAX_VALUE && minRtt >= LONG_RTT_NANOS && nanos < minRtt - minRtt / 10;
     }
 
     /** Whether messages queue up on the way, so that a larger window would not help. */

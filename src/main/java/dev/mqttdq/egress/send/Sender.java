@@ -53,6 +53,8 @@ public abstract class Sender<T extends Transmission> {
     public record Parts(
             ConnectorContext context, EventLoop loop, PartitionFeeds feeds, CoalescedTask pump, Runnable onResponse) {}
 
+    private static final int EARLY_CLOSES_PER_COUNT = 3;
+
     private static final DeliveryProblem TRANSIENT_CLOSES = new DeliveryProblem(
             DeliveryProblem.Cause.RATE_LIMITED,
             "the connection closes repeatedly, and the remote accepts such messages later; if it limits the rate, set max_publish_rate");
@@ -80,6 +82,7 @@ public abstract class Sender<T extends Transmission> {
     protected Suspicion suspicion = Suspicion.NONE;
 
     private int parkedTopics;
+    private int earlyCloses;
     private boolean retryFailed;
     private @Nullable DeliveryProblem hangUpProblem;
     private long connectedAt;
@@ -172,6 +175,19 @@ public abstract class Sender<T extends Transmission> {
         return !reason.isOwnReconnect() && !reason.isBrokerFault() && (facts == null || facts.ownPublishes() > 0);
     }
 
+    /**
+     * A close within a round trip of the oldest packet is no reaction of the remote. Some still count, because a nearer
+     * proxy may be closing on the message.
+     */
+    private boolean skipEarlyClose(RemoteException reason) {
+        Transmission oldest = oldestInflight();
+        if (oldest == null || reason.code() != 0 || !link.isBelowRoundTrip(now() - oldest.sentAtNanos())) {
+            return false;
+        }
+        earlyCloses = (earlyCloses + 1) % EARLY_CLOSES_PER_COUNT;
+        return earlyCloses != 0;
+    }
+
     protected final HangUpPolicy.Decision hungUp(HangUpPolicy.Attempt attempt) {
         retryFailed = attempt.earlier() != null;
         return hangUps.hungUp(
@@ -223,7 +239,7 @@ public abstract class Sender<T extends Transmission> {
     public final void disconnected(RemoteException reason) {
         hangUps.closed(reason, now());
         turns.leave(this);
-        suspicion = !inflight.isEmpty() && mayBeOwnFault(reason)
+        suspicion = !inflight.isEmpty() && mayBeOwnFault(reason) && !skipEarlyClose(reason)
                 ? hangUps.suspicion(countClose(), reason, now())
                 : Suspicion.NONE;
         outcomes.countRetries(
