@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -238,5 +239,29 @@ class SessionScenariosTest {
         assertThat(site.local.values("a/1")).contains("for a");
         assertThat(site.bridge("a").status()).isEqualTo(BridgeStatus.OK);
         assertThat(site.cloud.model.sessionsCreated).isOne();
+    }
+
+    /** With one QoS 2 message in flight, the broker's backlog arrives at one message for every two round trips. */
+    @Test
+    void aPauseInTheBacklogDoesNotEndTheSessionOfARemovedBridge() {
+        site.uplink = new Link(site.scheduler, site.cloud, Duration.ofMillis(1_500));
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public int window(int requested) {
+                return 1;
+            }
+        });
+        String settings = down("down", "\"cmd/#\"");
+        site.start(settings);
+
+        IntStream.range(0, 20)
+                .forEach(number ->
+                        site.cloud.model.route(ModelBroker.Publication.of("cmd/a", "n" + number, 2, false), null));
+        site.reload("");
+        site.run();
+        site.reload(settings);
+        site.run();
+
+        assertThat(site.local.values("cmd/a").stream().distinct()).hasSize(20);
     }
 }

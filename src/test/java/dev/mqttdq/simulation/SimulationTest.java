@@ -23,8 +23,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SimulationTest {
 
-    /** A rare sequence of faults that the first seeds do not contain. */
+    /** Rare sequences of faults that the first seeds do not contain. */
     private static final long REMOVED_DURING_FAILED_RENAME = 1226;
+
+    private static final long RESTORED_DURING_SESSION_DRAIN = 97_000_000_151L;
 
     private final Simulator simulator = new Simulator();
     private int passed;
@@ -51,7 +53,9 @@ class SimulationTest {
     }
 
     LongStream allSeeds() {
-        return LongStream.concat(LongStream.rangeClosed(1, seedCount()), LongStream.of(REMOVED_DURING_FAILED_RENAME))
+        return LongStream.concat(
+                        LongStream.rangeClosed(1, seedCount()),
+                        LongStream.of(REMOVED_DURING_FAILED_RENAME, RESTORED_DURING_SESSION_DRAIN))
                 .distinct();
     }
 

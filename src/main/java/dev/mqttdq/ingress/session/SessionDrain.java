@@ -24,13 +24,16 @@ final class SessionDrain {
     private static final String UNSAVED = "cannot unsubscribe until the broker sessions are saved";
 
     private final LocalSubscription subscription;
+    private final SessionContext context;
     private final SessionStore store;
     private final Intake intake;
     private final Runnable onDrained;
+    private long roundTripNanos;
 
-    SessionDrain(LocalSubscription subscription, SessionStore store, Intake intake, Runnable onDrained) {
+    SessionDrain(LocalSubscription subscription, SessionContext context, Intake intake, Runnable onDrained) {
         this.subscription = subscription;
-        this.store = store;
+        this.context = context;
+        store = context.store();
         this.intake = intake;
         this.onDrained = onDrained;
     }
@@ -49,6 +52,7 @@ final class SessionDrain {
     private void unsubscribe(Round round, boolean first) {
         long arrivalsBefore = intake.arrivals();
         boolean idleBefore = intake.isIdle();
+        long sentAtNanos = context.runtime().loop().nanoTime();
         List<String> filters = Stream.concat(
                         subscription.subscribedFilters().stream(), store.earlierFilters(subscription).stream())
                 .toList();
@@ -58,14 +62,22 @@ final class SessionDrain {
                 round.retry(problem, BackOff.STEADY, () -> unsubscribe(round, true));
                 return;
             }
-            round.schedule(QUIET_PERIOD, () -> {
+            long tookNanos = context.runtime().loop().nanoTime() - sentAtNanos;
+            roundTripNanos = first ? tookNanos : Math.min(roundTripNanos, tookNanos);
+            round.schedule(first ? QUIET_PERIOD : quietPeriod(), () -> {
                 boolean quiet = intake.arrivals() == arrivalsBefore && idleBefore && intake.isIdle();
-                if (quiet && !first) {
+                // A flow that is stopping reads nothing, so its silence says nothing about the backlog.
+                if (quiet && !first && !context.budget().isShut()) {
                     onDrained.run();
                 } else {
                     unsubscribe(round, false);
                 }
             });
         }));
+    }
+
+    /** After a QoS 2 message, the broker needs one more round trip before it may send the next. */
+    private Duration quietPeriod() {
+        return Duration.ofNanos(Math.max(QUIET_PERIOD.toNanos(), roundTripNanos * 3 / 2));
     }
 }

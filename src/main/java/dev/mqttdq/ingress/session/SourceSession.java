@@ -69,7 +69,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                 subscription.wanted().filter());
         grants = new Grants(subscription, context.store());
         subscriber = new FilterSubscriber(subscription, context, intake, grants);
-        drain = new SessionDrain(subscription, context.store(), intake, this::drained);
+        drain = new SessionDrain(subscription, context, intake, this::drained);
         checks = new GrantChecks(subscription, context.monitor());
         Network network = context.runtime().network();
         supervisor = SupervisedConnection.subscribing(
