@@ -27,6 +27,7 @@ class SimulationTest {
     private static final long REMOVED_DURING_FAILED_RENAME = 1226;
 
     private static final long RESTORED_DURING_SESSION_DRAIN = 97_000_000_151L;
+    private static final long SUSPECTED_AFTER_LONG_BACK_OFF = 97_000_000_305L;
 
     private final Simulator simulator = new Simulator();
     private int passed;
@@ -55,7 +56,10 @@ class SimulationTest {
     LongStream allSeeds() {
         return LongStream.concat(
                         LongStream.rangeClosed(1, seedCount()),
-                        LongStream.of(REMOVED_DURING_FAILED_RENAME, RESTORED_DURING_SESSION_DRAIN))
+                        LongStream.of(
+                                REMOVED_DURING_FAILED_RENAME,
+                                RESTORED_DURING_SESSION_DRAIN,
+                                SUSPECTED_AFTER_LONG_BACK_OFF))
                 .distinct();
     }
 

@@ -157,6 +157,9 @@ public final class MessageSender extends Sender<Delivery> {
             }
             alone.complete(new PublishFailure(PublishFailure.Kind.INTERRUPTED_ALONE, reason));
         }
+        // The next connection finds the culprit, so it must not wait for a back-off that transient closes have built
+        // up.
+        boolean beginsSearch = suspicion == Suspicion.SUSPECTED && !isRestricted();
         if (suspicion == Suspicion.SUSPECTED) {
             interruptedAmongOthers |= inflight.size() == 1;
             feeds.forEach(PartitionFeed::suspectInflight);
@@ -164,7 +167,7 @@ public final class MessageSender extends Sender<Delivery> {
             feeds.forEach(PartitionFeed::clearSuspects);
         }
         requeue(reason);
-        return false;
+        return beginsSearch;
     }
 
     /** As after a rejection, the partitions are not rewound: each retry would read the parked backlog again. */
