@@ -4,10 +4,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
@@ -27,6 +29,8 @@ final class Simulation {
     /** The longest in a {@link Scenario}. Each poison message holds its topic for this long. */
     private static final Duration HANG_UP_TIMEOUT = Duration.ofMinutes(5);
     /** By then, whatever was in flight at a pause has been acknowledged or has timed out. */
+    private static final int MAX_DOUBLINGS = 6;
+
     private static final Duration PAUSE_COMPLETE = Duration.ofSeconds(100);
 
     /** The QoS follows the topic, because brokers keep order only within one QoS. */
@@ -126,13 +130,16 @@ final class Simulation {
     }
 
     private void runUntil(String violation, Runnable eachRound, BooleanSupplier condition) {
-        long poisonMessages = ledger.pending(ledger.size()).stream()
+        Collection<Long> poisonByRoute = ledger.pending(ledger.size()).stream()
                 .filter(message -> message.poison)
-                .count();
+                .collect(Collectors.groupingBy(message -> message.route, Collectors.counting()))
+                .values();
+        // In former partitions they hold up their whole bridge, so nothing is acknowledged and each wait doubles.
+        long timeouts = poisonByRoute.stream()
+                .mapToLong(count -> Math.max(count, 1L << Math.min(MAX_DOUBLINGS, count - 1)))
+                .sum();
         long end = scheduler.nanoTime()
-                + RECOVERY_LIMIT
-                        .plus(HANG_UP_TIMEOUT.multipliedBy(poisonMessages))
-                        .toNanos();
+                + RECOVERY_LIMIT.plus(HANG_UP_TIMEOUT.multipliedBy(timeouts)).toNanos();
         while (!condition.getAsBoolean()) {
             if (scheduler.nanoTime() >= end) {
                 throw new AssertionError("%s; pending: %s; overwritten: %s; status: %s"
