@@ -28,6 +28,7 @@ class SimulationTest {
 
     private static final long RESTORED_DURING_SESSION_DRAIN = 97_000_000_151L;
     private static final long SUSPECTED_AFTER_LONG_BACK_OFF = 97_000_000_305L;
+    private static final long WITH_LASTING_DIRECTORY_FAILURE = 86;
 
     private final Simulator simulator = new Simulator();
     private int passed;
@@ -59,7 +60,8 @@ class SimulationTest {
                         LongStream.of(
                                 REMOVED_DURING_FAILED_RENAME,
                                 RESTORED_DURING_SESSION_DRAIN,
-                                SUSPECTED_AFTER_LONG_BACK_OFF))
+                                SUSPECTED_AFTER_LONG_BACK_OFF,
+                                WITH_LASTING_DIRECTORY_FAILURE))
                 .distinct();
     }
 
