@@ -151,7 +151,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         MqttMessageType type = message.fixedHeader().messageType();
         switch (type) {
             case PUBACK -> acknowledged((MqttPubReplyMessageVariableHeader) message.variableHeader());
-            case PINGREQ -> answer(MqttMessage.PINGRESP);
+            case PINGREQ -> respond(MqttMessage.PINGRESP);
             case SUBSCRIBE -> subscribe((MqttSubscribeMessage) message);
             case UNSUBSCRIBE -> unsubscribe((MqttUnsubscribeMessage) message);
             case PUBLISH -> {
@@ -218,7 +218,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
 
     private void subscribed(MqttMessage suback) {
         if (!over) {
-            answer(suback);
+            respond(suback);
         }
         if (!over) {
             session.subscribed(subscriptions.kept());
@@ -231,23 +231,22 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         if (topics.isEmpty()) {
             violated(Disconnect.PROTOCOL_ERROR, "UNSUBSCRIBE without topics");
         } else {
-            answer(subscriptions.unsubscribe(message.variableHeader().messageId(), topics));
+            respond(subscriptions.unsubscribe(message.variableHeader().messageId(), topics));
             session.subscribed(subscriptions.kept());
         }
     }
 
-    private void answer(MqttMessage message) {
-        respond(message, 1);
-    }
-
-    /** @param responses how many it counts as while the client has not read it */
-    void respond(Object packets, int responses) {
-        if (write(packets, responses)) {
+    void respond(Object packet) {
+        if (write(packet, 1)) {
             channel.flush();
         }
     }
 
-    /** Skips the consolidation of flushes, whose second pass over many connections finds none in the processor's cache. */
+    /**
+     * Flushes immediately. A deferred flush needs a second pass over all connections, which causes CPU cache misses.
+     *
+     * @param responses how many it counts as while the client has not read it
+     */
     void respondAtOnce(ByteBuf packets, int responses) {
         if (write(packets, responses)) {
             consolidation.flush();

@@ -126,7 +126,7 @@ final class ClientPublishes implements PacketFramer.Gate {
             pingTimer = null;
             if (framer.isPaused()) {
                 answerUnreadPings();
-                client.respond(MqttMessage.PINGRESP, 1);
+                client.respond(MqttMessage.PINGRESP);
             }
         });
     }
@@ -227,7 +227,7 @@ final class ClientPublishes implements PacketFramer.Gate {
     /** Succeeds for any packet ID: the PUBREC may come from an earlier run, whose message is stored. */
     void released(int packetId) {
         session.repeats().release(packetId);
-        client.respond(write(Unpooled.buffer(4), MqttMessageType.PUBCOMP, packetId, PubAck.SUCCESS), 1);
+        client.respond(write(Unpooled.buffer(4), MqttMessageType.PUBCOMP, packetId, PubAck.SUCCESS));
     }
 
     /** Sends all acknowledgements that are due, in one write. */

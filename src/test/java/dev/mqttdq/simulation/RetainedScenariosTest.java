@@ -146,12 +146,9 @@ class RetainedScenariosTest {
 
     @Test
     void aRejectedMessageDoesNotCancelTheNextRestore() {
-        site.cloud.model.policies.add(new BrokerPolicy() {
-            @Override
-            public Verdict onPublish(ModelConnection from, ModelBroker.Publication message, int id, boolean duplicate) {
-                return message.topic().equals("state/denied") ? Verdict.reject(0x87) : Verdict.ACCEPT;
-            }
-        });
+        Restrictions restrictions = new Restrictions(site.scheduler);
+        restrictions.denies = "state/denied"::equals;
+        site.cloud.model.policies.add(restrictions);
         site.local.retain(1, "state/a", "on");
         site.start(UP + "bridges.up.max_publish_retries = 1");
         site.local.publish("state/denied", "x");

@@ -29,9 +29,10 @@ final class Simulation {
     /** The longest in a {@link Scenario}. Each poison message holds its topic for this long. */
     private static final Duration HANG_UP_TIMEOUT = Duration.ofMinutes(5);
     /** By then, whatever was in flight at a pause has been acknowledged or has timed out. */
-    private static final int MAX_DOUBLINGS = 6;
-
     private static final Duration PAUSE_COMPLETE = Duration.ofSeconds(100);
+
+    /** Bounds the length of a drain that waits for poison messages. */
+    private static final int MAX_DOUBLINGS = 6;
 
     /** The QoS follows the topic, because brokers keep order only within one QoS. */
     record Topic(String name, int qos) {}

@@ -230,7 +230,6 @@ public final class BatchSender extends Sender<BatchDelivery> {
         BatchPacker.Packed batch = delivery.batch();
         refusals.rejected(batch);
         if (deadLetter != null && batch.messages() == 1) {
-            outcomes().countIfExhaustedByCloses(deadLetter, cause);
             drop(delivery, deadLetter, String.valueOf(cause.getMessage()));
             resendAfter(Duration.ZERO);
         } else {
@@ -479,10 +478,13 @@ public final class BatchSender extends Sender<BatchDelivery> {
                 return missing;
             }
         }
-        if (rejection != null && refusals.failuresInARow() > 1 && (hasMessages() || packer.waitingMessages() > 0)) {
+        if (refusals.failuresInARow() < 2) {
+            return null;
+        }
+        if (rejection != null && (hasMessages() || packer.waitingMessages() > 0)) {
             return rejection;
         }
-        return refusals.failuresInARow() < 2 || packer.waitingMessages() + unsettled.size() == 0
+        return packer.waitingMessages() + unsettled.size() == 0
                 ? null
                 : new DeliveryProblem(
                         DeliveryProblem.Cause.POISON_SUSPECTED,

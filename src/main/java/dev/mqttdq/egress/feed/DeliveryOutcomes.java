@@ -59,7 +59,7 @@ public final class DeliveryOutcomes {
         }
     }
 
-    /** Call it for each message that is dead-lettered after a failed attempt. A rejection leaves the connection open. */
+    /** Counts a dead letter whose last attempt ended with a close, and not with a rejection. */
     public void countIfExhaustedByCloses(DropReason reason, RemoteException cause) {
         if (reason == DropReason.RETRIES_EXHAUSTED && cause.disconnect() != null) {
             context.sending().exhaustedByCloses().increment();

@@ -157,8 +157,7 @@ public final class MessageSender extends Sender<Delivery> {
             }
             alone.complete(new PublishFailure(PublishFailure.Kind.INTERRUPTED_ALONE, reason));
         }
-        // The next connection finds the culprit, so it must not wait for a back-off that transient closes have built
-        // up.
+        // The search for a poison message must not wait for the back-off of earlier closes.
         boolean beginsSearch = suspicion == Suspicion.SUSPECTED && !isRestricted();
         if (suspicion == Suspicion.SUSPECTED) {
             interruptedAmongOthers |= inflight.size() == 1;

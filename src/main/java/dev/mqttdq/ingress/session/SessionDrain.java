@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * messages, and waits until the broker's backlog is stored and acknowledged.
  *
  * <p>No packet marks the end of the backlog, and silence alone could be a hung broker. So UNSUBSCRIBE is repeated: the session is empty
- * when the broker has responded at least twice, and no message arrived from before the last request until a second after its response.
+ * when the broker has responded at least twice, and no message arrived from before the last request until the quiet period ends.
  * A new connection starts a new drain. Belongs to the session's loop.
  */
 final class SessionDrain {
