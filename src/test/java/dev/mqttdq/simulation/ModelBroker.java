@@ -208,7 +208,8 @@ final class ModelBroker implements Link.Server {
         for (BrokerPolicy policy : policies) {
             effective = policy.effectiveFilter(effective);
         }
-        return new TopicFilter(effective).matches(topic);
+        // No scenario has a share group with several members.
+        return new TopicFilter(effective.startsWith("$share/") ? effective.split("/", 3)[2] : effective).matches(topic);
     }
 
     void queue(Session session, Outgoing outgoing) {

@@ -54,6 +54,9 @@ final class ScriptedSite implements AutoCloseable {
     private final Path directory;
     private ScriptedBridges.@Nullable Reloadable active;
 
+    /** Whether the next configuration subscribes through share groups. */
+    boolean clustered;
+
     /** Null unless the settings declare a queue. */
     @Nullable
     QueueAssembly queues;
@@ -113,6 +116,7 @@ final class ScriptedSite implements AutoCloseable {
                         """.formatted(LOCAL_PORT, LOCAL_PORT + 1) + settings)
                 .property("mqtt-dq.data-dir", data().toString())
                 .property("mqtt-dq.node-name", "node")
+                .property("mqtt-dq.cluster.enabled", Boolean.toString(clustered))
                 .load();
     }
 

@@ -264,4 +264,50 @@ class SessionScenariosTest {
 
         assertThat(site.local.values("cmd/a").stream().distinct()).hasSize(20);
     }
+
+    private void changeShareGroup() {
+        site.clustered = true;
+        site.start(down("down", "\"cmd/#\""));
+        site.reload(down("down", "\"cmd/+\""));
+    }
+
+    private boolean hasEarlierShareGroup() {
+        return site.cloud.clientIds().stream()
+                .flatMap(clientId -> site.cloud.filtersOf(clientId).stream())
+                .anyMatch(filter -> filter.startsWith("$share/") && filter.endsWith("/cmd/#"));
+    }
+
+    @Test
+    void anEarlierShareGroupStaysWhileItsBacklogArrivesWithPauses() {
+        changeShareGroup();
+        for (int number = 0; number < 5; number++) {
+            site.cloud.publish("cmd/door", "open");
+            site.run(Duration.ofSeconds(3));
+        }
+
+        assertThat(hasEarlierShareGroup()).isTrue();
+        site.runUntil(() -> !hasEarlierShareGroup());
+    }
+
+    @Test
+    void anEarlierShareGroupStaysWhileNothingCanBeStored() {
+        changeShareGroup();
+        site.hangStorage(Duration.ofSeconds(45));
+        site.cloud.publish("cmd/door", "open");
+        site.run(Duration.ofSeconds(40));
+
+        assertThat(hasEarlierShareGroup()).isTrue();
+        site.runUntil(() -> !hasEarlierShareGroup());
+    }
+
+    @Test
+    void anEarlierShareGroupEndsDespiteSteadyTraffic() {
+        changeShareGroup();
+        for (int second = 0; second < 32; second += 2) {
+            site.cloud.publish("cmd/door", "open");
+            site.run(Duration.ofSeconds(2));
+        }
+
+        assertThat(hasEarlierShareGroup()).isFalse();
+    }
 }

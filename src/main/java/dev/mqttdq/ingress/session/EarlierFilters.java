@@ -3,6 +3,7 @@ package dev.mqttdq.ingress.session;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.List;
@@ -18,17 +19,22 @@ final class EarlierFilters {
 
     private static final Logger log = LoggerFactory.getLogger(EarlierFilters.class);
     private static final Duration POLL = Duration.ofSeconds(1);
-    private static final int MAX_GROUP_OVERLAP_POLLS = 30;
+    /** Bounds the duplicates of steady traffic, which cannot be told from a backlog. */
+    private static final Duration MAX_GROUP_OVERLAP = Duration.ofSeconds(30);
+    /** On a slow link, a backlog pauses for a round trip after each window, and for two with QoS 2. */
+    private static final Duration QUIET_PERIOD = Duration.ofSeconds(5);
 
     private final LocalSubscription subscription;
     private final SessionStore store;
+    private final ReceiveBudget budget;
     private final Intake intake;
     private final List<String> filters;
 
     /** @param filters as they appear in SUBSCRIBE */
-    EarlierFilters(LocalSubscription subscription, SessionStore store, Intake intake, List<String> filters) {
+    EarlierFilters(LocalSubscription subscription, SessionContext context, Intake intake, List<String> filters) {
         this.subscription = subscription;
-        this.store = store;
+        store = context.store();
+        budget = context.budget();
         this.intake = intake;
         this.filters = filters;
     }
@@ -41,18 +47,30 @@ final class EarlierFilters {
     void remove(Round round) {
         boolean remoteGroup =
                 !subscription.source().isLocal() && filters.stream().anyMatch(filter -> filter.startsWith("$share/"));
-        awaitQuiet(round, remoteGroup ? MAX_GROUP_OVERLAP_POLLS : 0);
+        awaitQuiet(round, remoteGroup ? MAX_GROUP_OVERLAP : Duration.ZERO);
     }
 
     /** Some brokers queue per share group and discard that queue with its last member, so a remote's old group is drained first. */
-    private void awaitQuiet(Round round, int pollsLeft) {
-        if (pollsLeft == 0) {
+    private void awaitQuiet(Round round, Duration left) {
+        if (left.compareTo(Duration.ZERO) <= 0) {
             unsubscribe(round);
             return;
         }
         long before = intake.arrivals();
-        round.schedule(
-                POLL, () -> awaitQuiet(round, intake.arrivals() == before && intake.isIdle() ? 0 : pollsLeft - 1));
+        boolean idleBefore = intake.isIdle();
+        round.schedule(QUIET_PERIOD, () -> {
+            boolean silent = intake.arrivals() == before;
+            boolean blocked =
+                    budget.held() > 0 || !round.connection().blockedBy().isEmpty();
+            if (budget.isShut() || (silent && blocked)) {
+                // The silence says nothing about the backlog.
+                awaitQuiet(round, left);
+            } else if (silent && idleBefore && intake.isIdle()) {
+                unsubscribe(round);
+            } else {
+                awaitQuiet(round, left.minus(QUIET_PERIOD));
+            }
+        });
     }
 
     private void unsubscribe(Round round) {

@@ -74,7 +74,7 @@ final class FilterSubscriber {
             return;
         }
         EarlierFilters earlier = new EarlierFilters(
-                subscription, context.store(), intake, context.store().begin(subscription));
+                subscription, context, intake, context.store().begin(subscription));
         if (subscription.needsIdentifiers() && !usesIdentifiers(round)) {
             log.warn(
                     "{}: {} does not support subscription identifiers; messages that match several of {} may be duplicated",
