@@ -479,4 +479,16 @@ class BatchScenariosTest {
         }
         assertThat(warnings(site)).isEmpty();
     }
+
+    @Test
+    void theSearchForASizeThatTheBrokerAcceptsDoesNotBackOff() {
+        network.cloud.maxPayloadBytes = 300;
+        Node site = network.start(
+                "a", sending("a") + "batch.receipts = false", "remotes.cloud.max_reconnect_delay_s = 60\n");
+
+        burst(site, "d/1", 2_000, 16);
+        network.run(ofSeconds(6));
+
+        assertThat(network.cloud.published("batches/a")).isNotEmpty();
+    }
 }

@@ -33,6 +33,9 @@ final class ScriptedBroker implements BrokerPolicy, Link.Server {
     /** Withholds acknowledged messages from a subscriber, by its client ID. */
     BiPredicate<String, Publication> loses = (clientId, message) -> false;
 
+    /** The connection is closed on a larger message. */
+    int maxPayloadBytes = Integer.MAX_VALUE;
+
     boolean supportsV5 = true;
     private final List<Publication> history = new ArrayList<>();
 
@@ -59,6 +62,11 @@ final class ScriptedBroker implements BrokerPolicy, Link.Server {
             return Verdict.CLOSE;
         }
         return refused.contains(request.topicFilter()) ? Verdict.reject(FAILURE) : Verdict.ACCEPT;
+    }
+
+    @Override
+    public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
+        return message.payload().length > maxPayloadBytes ? Verdict.CLOSE : Verdict.ACCEPT;
     }
 
     @Override

@@ -161,11 +161,17 @@ final class BatchRefusals {
         return ++closes;
     }
 
-    /** This batch was the oldest in flight at a suspicious close. It is first resent alone, because a later one may be the cause. */
-    void suspected(BatchPacker.Packed batch) {
-        if (failuresInARow++ > 0) {
-            narrow(batch);
+    /**
+     * This batch was the oldest in flight at a suspicious close. It is first resent alone, because a later one may be the
+     * cause. Returns whether the search has advanced.
+     */
+    boolean suspected(BatchPacker.Packed batch) {
+        if (failuresInARow++ == 0) {
+            return true;
         }
+        long before = maxBytes();
+        narrow(batch);
+        return maxBytes() < before;
     }
 
     private void narrow(BatchPacker.Packed batch) {

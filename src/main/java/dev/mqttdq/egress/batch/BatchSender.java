@@ -266,24 +266,22 @@ public final class BatchSender extends Sender<BatchDelivery> {
     @Override
     public boolean interrupt(RemoteException reason) {
         BatchDelivery oldest = oldestInflight();
-        boolean parked = false;
+        boolean advanced = false;
         if (oldest != null && unsettled.contains(oldest)) {
             boolean suspected = suspicion == Suspicion.SUSPECTED;
             boolean isRetry =
                     refusals.parked().containsKey(oldest.batch().first().cursor());
-            parked = (suspected || isRetry)
-                    && unsettled.size() == 1
-                    && oldest.batch().messages() == 1
-                    && wasAlone(reason);
-            if (parked) {
+            boolean alone = unsettled.size() == 1 && oldest.batch().messages() == 1 && wasAlone(reason);
+            if ((suspected || isRetry) && alone) {
                 park(oldest, reason);
+                advanced = true;
             } else if (suspected) {
-                refusals.suspected(oldest.batch());
+                advanced = refusals.suspected(oldest.batch());
                 rejection = null;
             }
         }
         requeue(reason);
-        return parked;
+        return advanced;
     }
 
     private void park(BatchDelivery single, RemoteException reason) {

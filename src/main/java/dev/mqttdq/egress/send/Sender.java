@@ -154,7 +154,7 @@ public abstract class Sender<T extends Transmission> {
     /**
      * Fails the packets that were in flight at the end of a connection.
      *
-     * @return whether the {@link HangUpPolicy} has parked or newly suspected one, and so paces the next close
+     * @return whether the search for a poison message has advanced, so that {@link RetryTurns} paces the reconnect
      */
     public abstract boolean interrupt(RemoteException reason);
 
