@@ -6,6 +6,7 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.settings.StorageSettings.Keep;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.message.Qos;
@@ -155,5 +156,17 @@ class ParkingScenariosTest {
         bridge.connectors().pause(false);
 
         site.runUntil("it is healthy", ofSeconds(2), () -> connector(bridge).problem() == null);
+    }
+
+    @Test
+    void aRejectedTopicIsReportedAlthoughEachRetryCarriesANewerValue() {
+        site.restrictions.denies = "a"::equals;
+        Outbound bridge = site.start(settings.version(ProtocolVersion.V5).keep(Keep.LATEST));
+        for (int number = 0; number < 1_000; number++) {
+            bridge.append("a", number, Qos.AT_LEAST_ONCE);
+            site.run(ofMillis(10));
+        }
+
+        assertThat(connector(bridge).problem()).contains("a was refused");
     }
 }

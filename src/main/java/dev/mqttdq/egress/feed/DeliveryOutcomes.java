@@ -10,7 +10,6 @@ import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,8 +37,8 @@ public final class DeliveryOutcomes {
                         Duration.ofNanos(context.runtime().loop().nanoTime() - sentAtNanos));
     }
 
-    /** The remote has rejected a message, which will be retried. Returns the problem to show, if any. */
-    public @Nullable DeliveryProblem rejected(String remoteTopic, int attempt, RemoteException cause) {
+    /** The remote has rejected a message, which will be retried. Returns the problem to show if that repeats. */
+    public DeliveryProblem rejected(String remoteTopic, int attempt, RemoteException cause) {
         countRetries(cause.reason(), 1);
         String event = "a message for " + Printable.of(remoteTopic) + " was " + cause.getMessage();
         context.refusals()
@@ -49,8 +48,7 @@ public final class DeliveryOutcomes {
                         event,
                         attempt,
                         RepeatedWarning.suppressed(suppressed)));
-        // A single rejection may be a brief overload.
-        return attempt > 1 ? new DeliveryProblem(DeliveryProblem.Cause.REJECTED, event) : null;
+        return new DeliveryProblem(DeliveryProblem.Cause.REJECTED, event);
     }
 
     public void countRetries(Reason reason, long messages) {

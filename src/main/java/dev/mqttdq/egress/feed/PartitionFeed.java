@@ -46,7 +46,9 @@ public final class PartitionFeed {
     /** The status names one topic. Any beyond these is reported again at its next retry. */
     private static final int MAX_REJECTIONS = 32;
 
-    private record Rejection(long offset, DeliveryProblem problem) {}
+    /** @param problem null until a retry is rejected too, because a single rejection may be a brief overload */
+    private record Rejection(
+            long offset, long sinceNanos, @Nullable DeliveryProblem problem) {}
 
     private final PartitionQueue queue;
     private final EventLoop loop;
@@ -65,7 +67,7 @@ public final class PartitionFeed {
     /** The weight of each message whose dead letter is being written, by offset. These survive a rewind. */
     private final Map<Long, Integer> deadLettering = new HashMap<>();
 
-    /** The topics that the remote keeps rejecting. These survive a rewind. */
+    /** The topics that the remote has rejected. These survive a rewind. */
     private final Map<String, Rejection> rejections = new LinkedHashMap<>();
 
     /** The last message that has left the read-ahead since the rewind. */
@@ -261,10 +263,14 @@ public final class PartitionFeed {
     }
 
     /** The problem lasts until the remote accepts a message of this topic, or the message leaves the queue. */
-    public void reportRejection(StoredMessage message, DeliveryProblem problem) {
+    public void reportRejection(StoredMessage message, long sentAtNanos, DeliveryProblem problem) {
         String topic = message.message().topic();
-        if (rejections.size() < MAX_REJECTIONS || rejections.containsKey(topic)) {
-            rejections.put(topic, new Rejection(message.offset(), problem));
+        Rejection earlier = rejections.get(topic);
+        long sinceNanos = earlier == null ? loop.nanoTime() : earlier.sinceNanos;
+        // With keep = latest or an expiry, each retry of a topic can be the first attempt of a newer message.
+        boolean repeated = sentAtNanos - sinceNanos > 0 || failures(message).attempts() > 0;
+        if (earlier != null || rejections.size() < MAX_REJECTIONS) {
+            rejections.put(topic, new Rejection(message.offset(), sinceNanos, repeated ? problem : null));
         }
     }
 
@@ -276,7 +282,12 @@ public final class PartitionFeed {
 
     /** Null unless the remote keeps rejecting a topic. */
     public @Nullable DeliveryProblem rejection() {
-        return rejections.isEmpty() ? null : rejections.values().iterator().next().problem;
+        for (Rejection rejection : rejections.values()) {
+            if (rejection.problem != null) {
+                return rejection.problem;
+            }
+        }
+        return null;
     }
 
     public void sent(StoredMessage message) {

@@ -33,9 +33,7 @@ public final class Delivery extends Transmission {
     public void retryAfter(Duration delay, RemoteException cause) {
         resolve();
         DeliveryProblem problem = sender.outcomes().rejected(publish().topic(), number(), cause);
-        if (problem != null) {
-            feed.reportRejection(message, problem);
-        }
+        feed.reportRejection(message, sentAtNanos(), problem);
         feed.retryLater(message, delay);
     }
 
