@@ -66,9 +66,10 @@ final class Liveness {
         List<LastingFault> candidates = new ArrayList<>(new LastingBridgeFaults(world, hosts).all());
         candidates.addAll(new LastingClientFaults(world, hosts).all());
         String only = System.getProperty("simulation.lasting", "");
+        Collections.shuffle(candidates, world.lastingChoice);
         candidates.removeIf(fault -> !fault.applies() || !fault.event().name().contains(only));
-        Collections.shuffle(candidates, world.random);
-        for (LastingFault next : candidates.subList(0, Math.min(candidates.size(), 1 + world.random.nextInt(2)))) {
+        for (LastingFault next :
+                candidates.subList(0, Math.min(candidates.size(), 1 + world.lastingChoice.nextInt(2)))) {
             if (faults.stream().allMatch(chosen -> chosen.combinesWith(next) && next.combinesWith(chosen))) {
                 faults.add(next);
             }

@@ -17,6 +17,9 @@ final class World {
     final Scenario scenario;
     final Ledger ledger;
     final Sizes sizes;
+    /** Chooses the lasting faults. It is separate, so that a change to the product leaves the choice of a seed alone. */
+    final Random lastingChoice;
+
     final ModelBroker local;
     final ModelBroker remote;
     final ModelConsumers consumers;
@@ -43,6 +46,7 @@ final class World {
         scheduler = new Scheduler(random);
         trace = new Trace(scheduler);
         scenario = new Scenario(random, directory, seeds.nextInt(Integer.getInteger("simulation.directOneIn", 4)) == 0);
+        lastingChoice = new Random(seeds.nextLong());
         ledger = new Ledger(scheduler, trace, scenario::route);
         boolean profiled =
                 scenario.configuration(Scenario.MAIN_HOST).remotes().get("r").profile() != null;
