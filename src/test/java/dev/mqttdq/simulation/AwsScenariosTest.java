@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +44,24 @@ class AwsScenariosTest {
             site.run(Duration.ofSeconds(3));
 
             assertThat(site.cloud.published("image")).hasSizeBetween(13, 16);
+        }
+    }
+
+    @Test
+    void retainedPoisonMessagesAreFoundAlthoughTheirTopicsArePaced(@TempDir Path directory) {
+        try (ScriptedSite site = new ScriptedSite(directory)) {
+            site.cloud.maxPayloadBytes = 10;
+            site.start(UP + "bridges.up.hang_up_timeout_s = 20");
+            List<String> topics = List.of("a", "b", "c");
+            topics.forEach(topic -> site.local.retain(1, topic, "larger than the limit"));
+            topics.forEach(topic -> site.local.retain(1, topic, "good"));
+
+            site.run(Duration.ofSeconds(15));
+            assertThat(site.bridge("up").statusReason()).contains("the connection fails after publishing to");
+            site.run(Duration.ofMinutes(2));
+
+            assertThat(site.cloud.values("#")).containsOnly("good");
+            assertThat(site.bridge("up").counts().publish()).isEqualTo(3);
         }
     }
 }

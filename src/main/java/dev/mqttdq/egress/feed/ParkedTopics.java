@@ -165,7 +165,10 @@ final class ParkedTopics {
             return true;
         }
         long nanos = Math.max(attempts.untilRetry(message.offset(), loop.nanoTime()), untilInterval(topic));
-        nanos = Math.max(nanos, untilRetainable(message));
+        // Parking ends a suspicion, so a suspect that waited for its own failed attempt would never be sent alone.
+        if (!attempts.isSuspect(message.offset())) {
+            nanos = Math.max(nanos, untilRetainable(message));
+        }
         boolean waits = nanos > 0 || attempts.hangUps().containsKey(topic);
         if (waits) {
             park(message, Duration.ofNanos(Math.max(0, nanos)));

@@ -73,6 +73,10 @@ public final class AttemptHistory {
         }
     }
 
+    public boolean isSuspect(long offset) {
+        return suspects.contains(offset);
+    }
+
     /** Whether there are messages to be sent alone. */
     public boolean hasSuspects() {
         return !suspects.isEmpty();
