@@ -73,6 +73,9 @@ public final class PartitionFeed {
     /** The last message that has left the read-ahead since the rewind. */
     private long lastOffset = -1;
 
+    /** From a rewind with messages until the next read. The store counts them as dispatched until it has rewound. */
+    private boolean requeued;
+
     private boolean polling;
     private boolean recalling;
     private int generation;
@@ -94,7 +97,11 @@ public final class PartitionFeed {
 
     /** Whether any message waits for the remote rather than for its topic interval. */
     public boolean isBehind() {
-        return hasNext() || parked.isBehind() || queue.snapshot().buffered() > 0;
+        if (hasNext() || parked.isBehind()) {
+            return true;
+        }
+        PartitionSnapshot stored = queue.snapshot();
+        return stored.buffered() > 0 || (requeued && stored.dispatched() > 0);
     }
 
     /** Whether every message within reach is parked. */
@@ -165,6 +172,7 @@ public final class PartitionFeed {
             queue.release(messages.get(0).offset());
             return;
         }
+        requeued = false;
         attempts.read(messages);
         readAhead.addAll(messages);
         messages.forEach(message -> memory.add(weight(message)));
@@ -365,6 +373,7 @@ public final class PartitionFeed {
 
     /** Starts again from the first unsettled message. */
     public void rewind() {
+        requeued |= !inflight.isEmpty() || backlog() > 0;
         recordPublished();
         close();
         attempts.rewound();
