@@ -29,7 +29,9 @@ final class Reach {
         /** Each message of the liveness phase that its faults do not touch. Replaced values are exempt. */
         PROGRESS(0.9),
         /** Each second in which a route has been stuck for a minute. */
-        VISIBLE(0.99);
+        VISIBLE(0.99),
+        /** Each status, which may blame only a fault that has occurred. */
+        STATUS_CAUSE(0.99);
 
         /** The share that must be checked. It leaves room for one seed in which an exemption covers most messages. */
         final double minimumShare;

@@ -81,6 +81,7 @@ final class SimulatedService implements ActiveConfiguration {
             long unsettledDrops,
             long backlog,
             long heldInMemory,
+            boolean hasFormerPartitions,
             String text) {
 
         /** @param receiver null if it is not running */
@@ -94,6 +95,7 @@ final class SimulatedService implements ActiveConfiguration {
                     unsettledDrops,
                     backlog,
                     heldInMemory,
+                    hasFormerPartitions,
                     text + "; " + (receiver == null ? "no receiver" : receiver.text));
         }
     }
@@ -302,6 +304,7 @@ final class SimulatedService implements ActiveConfiguration {
                                     0,
                                     queue.messages(),
                                     0,
+                                    false,
                                     queue.toString())));
         }
         bridges.operations().bridges().stream()
@@ -322,6 +325,7 @@ final class SimulatedService implements ActiveConfiguration {
     }
 
     private Status status(BridgeSnapshot bridge) {
+        BridgeSettings settings = configuration.bridges().get(bridge.name());
         return new Status(
                 unit(bridge.name()),
                 bridge.status() == BridgeStatus.OK,
@@ -333,6 +337,7 @@ final class SimulatedService implements ActiveConfiguration {
                         + Math.min(drops(bridge, "unmatched"), world.ledger.sentOfDisabledBridges()),
                 bridge.counts().enqueue() - bridge.counts().dequeue(),
                 bridge.inflight() + bridge.backlog(),
+                settings != null && bridge.buffers().size() > settings.bufferPoolSize(),
                 bridge.name() + " " + bridge.status() + ": " + bridge.statusReason());
     }
 

@@ -28,6 +28,9 @@ final class Simulation {
 
     /** The longest in a {@link Scenario}. Each poison message holds its topic for this long. */
     private static final Duration HANG_UP_TIMEOUT = Duration.ofMinutes(5);
+
+    private static final Duration OPERATOR_DELAY = Duration.ofMinutes(20);
+
     /** By then, whatever was in flight at a pause has been acknowledged or has timed out. */
     private static final Duration PAUSE_COMPLETE = Duration.ofSeconds(100);
 
@@ -51,6 +54,7 @@ final class Simulation {
     private final Hosts hosts;
     private final Faults faults;
     private final Liveness liveness;
+    private final StatusCauses statusCauses;
 
     Simulation(long seed, Path directory, IntegrationFlowContext flows) throws IOException {
         this.seed = seed;
@@ -60,6 +64,7 @@ final class Simulation {
         hosts = new Hosts(world, flows);
         faults = new Faults(world, hosts);
         liveness = new Liveness(world, hosts);
+        statusCauses = new StatusCauses(world);
     }
 
     Reach reach() {
@@ -96,12 +101,61 @@ final class Simulation {
 
         faults.end();
         drain();
+        awaitExcusedBacklog();
         // Back-offs and the minute after a recovery outlast their faults.
         hosts.runFor(ledger.faults.isEmpty() ? Duration.ZERO : Duration.ofMinutes(1));
         liveness.run();
         drain();
         hosts.all().forEach(Host::compareAllCounters);
         ledger.runEnded(retained());
+    }
+
+    /** A drain does not wait for messages that a fault may have lost. Those that it has spared would delay new ones. */
+    private void awaitExcusedBacklog() {
+        long before = Long.MAX_VALUE;
+        while (backlog() > 0 && backlog() < before) {
+            before = backlog();
+            hosts.runFor(Duration.ofSeconds(10));
+        }
+    }
+
+    private long backlog() {
+        return hosts.statuses().values().stream()
+                .mapToLong(SimulatedService.Status::backlog)
+                .sum();
+    }
+
+    /**
+     * Without dead letters, several poison topics are dropped only if the remote accepts something else. In former
+     * partitions nothing else is sent, so the bridge waits for an operator, who acts on the status.
+     */
+    private void deletePoisonThatCannotTimeOut() {
+        hosts.statuses().forEach((route, status) -> {
+            if (!status.hasFormerPartitions()
+                    || !world.scenario.routes().contains(route)
+                    || world.scenario.bridge(route).queue().deadLetterBytes() > 0) {
+                return;
+            }
+            List<Message> poison = ledger.unsettledPoison(route);
+            if (poison.stream().map(message -> message.topic).distinct().count() > 1
+                    && status.text().contains("the connection fails after publishing to")) {
+                delete(route, poison);
+            }
+        });
+    }
+
+    private void delete(String route, List<Message> poison) {
+        Duration step = Duration.ofSeconds(2);
+        Host host = hosts.of(route);
+        ledger.faults.begins(Fault.PAUSE, step.multipliedBy(poison.size() + 1));
+        host.pause(route);
+        hosts.runFor(step);
+        for (Message message : poison) {
+            message.excuse("an operator deleted it from a former partition");
+            host.service().deleteIfFirst(message);
+            hosts.runFor(step);
+        }
+        host.resume(route);
     }
 
     private void drain() {
@@ -141,6 +195,7 @@ final class Simulation {
                 .sum();
         long end = scheduler.nanoTime()
                 + RECOVERY_LIMIT.plus(HANG_UP_TIMEOUT.multipliedBy(timeouts)).toNanos();
+        long operatorAtNanos = scheduler.nanoTime() + OPERATOR_DELAY.toNanos();
         while (!condition.getAsBoolean()) {
             if (scheduler.nanoTime() >= end) {
                 throw new AssertionError("%s; pending: %s; overwritten: %s; status: %s"
@@ -151,6 +206,9 @@ final class Simulation {
                                 hosts.statuses().values().stream()
                                         .map(SimulatedService.Status::text)
                                         .toList()));
+            }
+            if (scheduler.nanoTime() >= operatorAtNanos) {
+                deletePoisonThatCannotTimeOut();
             }
             eachRound.run();
             hosts.runFor(Duration.ofSeconds(10));
@@ -212,8 +270,7 @@ final class Simulation {
         ledger.requireHealthyTopicsToFlow(route);
         liveness.check(route, status);
         ledger.require(status.backlog() >= 0, "%s counts a backlog of %d", route, status.backlog());
-        StatusCauses.unexplained(status.text(), ledger.faults)
-                .ifPresent(cause -> ledger.require(false, "no fault explains the status %s", status.text()));
+        statusCauses.check(route, status.text());
         Host host = hosts.of(route);
         host.compareCounters(route, status);
         if (status.text().contains("the key index is full")) {

@@ -28,6 +28,8 @@ class SimulationTest {
 
     private static final long RESTORED_DURING_SESSION_DRAIN = 97_000_000_151L;
     private static final long SUSPECTED_AFTER_LONG_BACK_OFF = 97_000_000_305L;
+    private static final long POISON_IN_FORMER_PARTITIONS = 102_000_000_923L;
+    private static final long RECEIPT_BEHIND_INBOUND_MESSAGES = 101_000_000_485L;
     private static final long WITH_LASTING_DIRECTORY_FAILURE = 86;
 
     private final Simulator simulator = new Simulator();
@@ -61,6 +63,8 @@ class SimulationTest {
                                 REMOVED_DURING_FAILED_RENAME,
                                 RESTORED_DURING_SESSION_DRAIN,
                                 SUSPECTED_AFTER_LONG_BACK_OFF,
+                                POISON_IN_FORMER_PARTITIONS,
+                                RECEIPT_BEHIND_INBOUND_MESSAGES,
                                 WITH_LASTING_DIRECTORY_FAILURE))
                 .distinct();
     }

@@ -5,10 +5,12 @@ import static dev.mqttdq.simulation.Fault.DENIED_TOPIC;
 import static dev.mqttdq.simulation.Fault.LEASE_LOSS;
 import static dev.mqttdq.simulation.Fault.PAUSE;
 
+import dev.mqttdq.batch.Receipt;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
@@ -18,6 +20,8 @@ final class StatusCauses {
     /** A silent link is noticed after a keep-alive, and a status may describe the last five minutes. */
     private static final Duration MEMORY = Duration.ofMinutes(8);
 
+    private static final Duration RECEIPT_RECOVERY = Duration.ofSeconds(10);
+    private static final String NO_RECEIPTS = "The receiver does not confirm the batches";
     private static final Map<Pattern, Predicate<Fault>> CAUSES = new LinkedHashMap<>();
 
     static {
@@ -38,11 +42,17 @@ final class StatusCauses {
         add("Draining for scale-down", fault -> false);
         add("Cluster aggregation is partial", fault -> false);
         add("The connection to the remote is unstable", StatusCauses::closesConnections);
-        add("The receiver does not confirm the batches", fault -> true);
+        add(NO_RECEIPTS, fault -> true);
         add("the remote has acknowledged none", fault -> true);
     }
 
-    private StatusCauses() {}
+    private final World world;
+    /** By route, when the remote last held back a receipt behind the messages of an inbound bridge. */
+    private final Map<String, Long> receiptDelayedAtNanos = new HashMap<>();
+
+    StatusCauses(World world) {
+        this.world = world;
+    }
 
     private static void add(String regex, Predicate<Fault> causes) {
         CAUSES.put(Pattern.compile(regex), causes);
@@ -52,11 +62,33 @@ final class StatusCauses {
         return !fault.name().startsWith("CONSUMER") && fault != PAUSE && fault != Fault.REPLAY && fault != DENIED_TOPIC;
     }
 
-    /** The part of a status that no recent fault explains. */
-    static Optional<String> unexplained(String status, FaultHistory faults) {
-        return CAUSES.entrySet().stream()
-                .filter(cause -> cause.getKey().matcher(status).find() && !faults.within(MEMORY, cause.getValue()))
+    /** Call it once a second for each route. */
+    void check(String route, String status) {
+        long now = world.scheduler.nanoTime();
+        if (isReceiptQueued(route)) {
+            receiptDelayedAtNanos.put(route, now);
+        }
+        List<String> unexplained = CAUSES.entrySet().stream()
+                .filter(cause ->
+                        cause.getKey().matcher(status).find() && !world.ledger.faults.within(MEMORY, cause.getValue()))
                 .map(cause -> cause.getKey().pattern())
-                .findFirst();
+                .toList();
+        Long delayedAt = receiptDelayedAtNanos.get(route);
+        boolean delayed = unexplained.equals(List.of(NO_RECEIPTS))
+                && delayedAt != null
+                && now - delayedAt < RECEIPT_RECOVERY.toNanos();
+        world.ledger.reach.count(
+                Reach.Invariant.STATUS_CAUSE, delayed ? "a receipt waited behind inbound messages" : null);
+        world.ledger.require(unexplained.isEmpty() || delayed, "no fault explains the status %s", status);
+    }
+
+    private boolean isReceiptQueued(String route) {
+        if (!world.scenario.route(route).batched()) {
+            return false;
+        }
+        String topic = Receipt.topic(world.scenario.bridge(route).batch().topic());
+        return world.remote.sessions.values().stream()
+                .flatMap(session -> session.queued.stream())
+                .anyMatch(queued -> queued.message().topic().equals(topic));
     }
 }
