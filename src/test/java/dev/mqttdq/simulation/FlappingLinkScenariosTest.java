@@ -132,6 +132,22 @@ class FlappingLinkScenariosTest {
                 .isEqualTo(suspected);
     }
 
+    /** Each cut comes between the PUBREC and the PUBCOMP. */
+    @ParameterizedTest
+    @CsvSource({"8, false", "16, true"})
+    void cutsAfterThePubrecRaiseSuspicionLater(int cuts, boolean suspected) throws IOException {
+        site.start(UP + "bridges.up { pool_size = 1, connect_on_demand = false, remote_session = clean }");
+        site.run(ofSeconds(5));
+        site.uplink.onConnect = connection -> site.scheduler.after(ofMillis(1_400), connection::reset);
+        site.uplink.cut();
+        publishLive(1, 2);
+
+        site.runUntil(ofMinutes(10), () -> site.bridge("up").connectors().get(0).reconnects() > cuts);
+
+        assertThat(site.bridge("up").connectors().toString().contains("fails after publishing"))
+                .isEqualTo(suspected);
+    }
+
     @Test
     void idleConnectionsDoNotDelayARareMessage() throws IOException {
         startAndFlap(1, UP);

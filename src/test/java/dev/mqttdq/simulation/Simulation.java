@@ -150,8 +150,9 @@ final class Simulation {
         ledger.faults.begins(Fault.PAUSE, step.multipliedBy(poison.size() + 1));
         host.pause(route);
         hosts.runFor(step);
+        // Each deletion removes the first message of a topic from both its former and its new partition.
+        poison.forEach(message -> message.excuse("an operator deleted it from a former partition"));
         for (Message message : poison) {
-            message.excuse("an operator deleted it from a former partition");
             host.service().deleteIfFirst(message);
             hosts.runFor(step);
         }

@@ -30,7 +30,7 @@ class SimulationTest {
     private static final long SUSPECTED_AFTER_LONG_BACK_OFF = 97_000_000_305L;
     private static final long POISON_IN_FORMER_PARTITIONS = 102_000_000_923L;
     private static final long RECEIPT_BEHIND_INBOUND_MESSAGES = 101_000_000_485L;
-    private static final long WITH_LASTING_DIRECTORY_FAILURE = 86;
+    private static final long QOS_2_ON_A_FLAPPING_LINK = 104_000_000_221L;
 
     private final Simulator simulator = new Simulator();
     private int passed;
@@ -65,7 +65,7 @@ class SimulationTest {
                                 SUSPECTED_AFTER_LONG_BACK_OFF,
                                 POISON_IN_FORMER_PARTITIONS,
                                 RECEIPT_BEHIND_INBOUND_MESSAGES,
-                                WITH_LASTING_DIRECTORY_FAILURE))
+                                QOS_2_ON_A_FLAPPING_LINK))
                 .distinct();
     }
 

@@ -83,7 +83,7 @@ final class StatusCauses {
     }
 
     private boolean isReceiptQueued(String route) {
-        if (!world.scenario.route(route).batched()) {
+        if (!world.scenario.route(route).batched() || world.scenario.bridge(route) == null) {
             return false;
         }
         String topic = Receipt.topic(world.scenario.bridge(route).batch().topic());

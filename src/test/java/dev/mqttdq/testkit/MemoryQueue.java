@@ -53,6 +53,7 @@ public final class MemoryQueue implements PartitionQueue {
     private boolean stalled;
     private long heldFrom = Long.MAX_VALUE;
     private boolean holding;
+    private boolean ignoresRewind;
     private int fetches;
     private long neverHandedOut;
     private boolean retriedNext;
@@ -88,6 +89,11 @@ public final class MemoryQueue implements PartitionQueue {
         List<Runnable> answers = List.copyOf(heldAnswers);
         heldAnswers.clear();
         answers.forEach(Runnable::run);
+    }
+
+    /** As a store whose thread has not reached the request yet. */
+    public synchronized void ignoreRewind() {
+        ignoresRewind = true;
     }
 
     /** The number of withheld results. */
@@ -369,6 +375,9 @@ public final class MemoryQueue implements PartitionQueue {
 
     @Override
     public synchronized void rewind(Set<Long> kept) {
+        if (ignoresRewind) {
+            return;
+        }
         open = null;
         recall(0);
         due.addAll(dispatched);

@@ -53,7 +53,7 @@ public abstract class Sender<T extends Transmission> {
     public record Parts(
             ConnectorContext context, EventLoop loop, PartitionFeeds feeds, CoalescedTask pump, Runnable onResponse) {}
 
-    private static final int EARLY_CLOSES_PER_COUNT = 3;
+    private static final int UNRELATED_CLOSES_PER_COUNT = 3;
 
     private static final DeliveryProblem TRANSIENT_CLOSES = new DeliveryProblem(
             DeliveryProblem.Cause.RATE_LIMITED,
@@ -82,7 +82,7 @@ public abstract class Sender<T extends Transmission> {
     protected Suspicion suspicion = Suspicion.NONE;
 
     private int parkedTopics;
-    private int earlyCloses;
+    private int unrelatedCloses;
     private boolean retryFailed;
     private @Nullable DeliveryProblem hangUpProblem;
     private long connectedAt;
@@ -176,16 +176,17 @@ public abstract class Sender<T extends Transmission> {
     }
 
     /**
-     * A close within a round trip of the oldest packet is no reaction of the remote. Some still count, because a nearer
-     * proxy may be closing on the message.
+     * A close is no reaction to a packet that is younger than a round trip, or that has its PUBREC. Some such closes still
+     * count, because a nearer proxy may be closing on the message, or the remote on its PUBREL.
      */
-    private boolean skipEarlyClose(RemoteException reason) {
-        Transmission oldest = oldestInflight();
-        if (oldest == null || reason.code() != 0 || !link.isBelowRoundTrip(now() - oldest.sentAtNanos())) {
+    private boolean skipUnrelatedClose(RemoteException reason) {
+        boolean mayBeReaction = inflight.stream()
+                .anyMatch(packet -> !packet.hasPubrec() && !link.isBelowRoundTrip(now() - packet.sentAtNanos()));
+        if (mayBeReaction || reason.code() != 0 || reason.isTimeout()) {
             return false;
         }
-        earlyCloses = (earlyCloses + 1) % EARLY_CLOSES_PER_COUNT;
-        return earlyCloses != 0;
+        unrelatedCloses = (unrelatedCloses + 1) % UNRELATED_CLOSES_PER_COUNT;
+        return unrelatedCloses != 0;
     }
 
     protected final HangUpPolicy.Decision hungUp(HangUpPolicy.Attempt attempt) {
@@ -239,7 +240,7 @@ public abstract class Sender<T extends Transmission> {
     public final void disconnected(RemoteException reason) {
         hangUps.closed(reason, now());
         turns.leave(this);
-        suspicion = !inflight.isEmpty() && mayBeOwnFault(reason) && !skipEarlyClose(reason)
+        suspicion = !inflight.isEmpty() && mayBeOwnFault(reason) && !skipUnrelatedClose(reason)
                 ? hangUps.suspicion(countClose(), reason, now())
                 : Suspicion.NONE;
         outcomes.countRetries(

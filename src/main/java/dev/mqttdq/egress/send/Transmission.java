@@ -63,6 +63,11 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         return sent.atNanos();
     }
 
+    /** Whether only the second half of a QoS 2 exchange is missing. */
+    final boolean hasPubrec() {
+        return publish.qos() == Qos.EXACTLY_ONCE && !onLink;
+    }
+
     @Override
     public final int number() {
         return number;

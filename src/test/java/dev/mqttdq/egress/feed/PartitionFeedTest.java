@@ -70,6 +70,17 @@ class PartitionFeedTest {
     }
 
     @Test
+    void isBehindWhileTheStoreHasNotRewoundYet() {
+        append("a");
+        take(1);
+        queue.ignoreRewind();
+
+        run(feed::rewind);
+
+        assertThat(onLoop(feed::isBehind)).isTrue();
+    }
+
+    @Test
     void readsAheadNoMoreThanABatch() {
         append(topics(200));
 
