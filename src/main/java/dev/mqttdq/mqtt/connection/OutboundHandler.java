@@ -16,13 +16,13 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageType;
-import io.netty.util.collection.IntObjectHashMap;
-import io.netty.util.collection.IntObjectMap;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -52,7 +52,8 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
     private final TransferProgress progress;
-    private final IntObjectMap<Request> requests = new IntObjectHashMap<>();
+    // Not Netty's IntObjectHashMap: with consecutive packet IDs, each removal would scan the whole window.
+    private final Map<Integer, Request> requests = new HashMap<>();
 
     private final Deque<Qos0Write> unconfirmed = new ArrayDeque<>();
 
