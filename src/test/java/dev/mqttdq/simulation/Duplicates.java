@@ -2,6 +2,7 @@ package dev.mqttdq.simulation;
 
 import dev.mqttdq.simulation.Reach.Event;
 import dev.mqttdq.simulation.Reach.Invariant;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +16,9 @@ final class Duplicates {
 
     private static final int NO_CONNECTION = -1;
 
+    /** A QoS 2 message is delivered with its PUBREL, after three crossings of the slowest link. */
+    private static final long TRANSIT_NANOS = Duration.ofSeconds(1).toNanos();
+
     private static final class Account {
         int mayStore;
         int mayDeliver;
@@ -23,6 +27,10 @@ final class Duplicates {
         final List<Integer> inFlight = new ArrayList<>();
 
         int newestConnection;
+        long inTransitUntilNanos;
+        /** A delivery before this time was sent by a bridge that has stopped since. */
+        long abandonedUntilNanos;
+
         long settledAt = Long.MIN_VALUE;
     }
 
@@ -54,6 +62,10 @@ final class Duplicates {
         of(message).mayDeliver++;
     }
 
+    void sent(Message message) {
+        of(message).inTransitUntilNanos = scheduler.nanoTime() + TRANSIT_NANOS;
+    }
+
     /**
      * Returns false if nothing explains this delivery.
      *
@@ -68,18 +80,21 @@ final class Duplicates {
         reach.checked(Invariant.NO_DUPLICATE);
         boolean sameConnection = connection == account.newestConnection;
         account.newestConnection = connection;
+        int awaitedOn = scheduler.nanoTime() < account.abandonedUntilNanos ? NO_CONNECTION : connection;
+        account.inTransitUntilNanos = 0;
+        account.abandonedUntilNanos = 0;
         for (int i = 0; i < account.inFlight.size(); i++) {
             if (account.inFlight.get(i) != connection) {
                 if (account.inFlight.remove(i) == NO_CONNECTION && sameConnection) {
                     reach.exemptChecked(
                             Invariant.NO_DUPLICATE, "its bridge or queue stopped before the acknowledgement");
                 }
-                account.inFlight.add(connection);
+                account.inFlight.add(awaitedOn);
                 reach.occurred(Event.RETRY_AFTER_RECONNECT);
                 return true;
             }
         }
-        account.inFlight.add(connection);
+        account.inFlight.add(awaitedOn);
         if (account.mayDeliver > 0) {
             account.mayDeliver--;
             return true;
@@ -90,7 +105,9 @@ final class Duplicates {
 
     /** Its unsettled deliveries may be repeated, also on the same connection. */
     void abandonDeliveries(Message message) {
-        of(message).inFlight.replaceAll(connection -> NO_CONNECTION);
+        Account account = of(message);
+        account.inFlight.replaceAll(connection -> NO_CONNECTION);
+        account.abandonedUntilNanos = account.inTransitUntilNanos;
     }
 
     void settled(Message message) {

@@ -154,6 +154,7 @@ final class Ledger {
 
     /** The service has written it to a connection. */
     void sent(Message message) {
+        duplicates.sent(message);
         message.attempts++;
         inFlight(message);
     }
@@ -183,6 +184,10 @@ final class Ledger {
         if (routes.apply(message.route).queue()) {
             ordering.mayBeLate(message, "was rejected or left unanswered by a consumer");
         }
+    }
+
+    void rejectionStillInTransit(Message message) {
+        message.rejectedAt = scheduler.nanoTime();
     }
 
     void acknowledgedToSource(Message message) {

@@ -6,6 +6,7 @@ import dev.mqttdq.simulation.ModelBroker.Publication;
 import dev.mqttdq.simulation.ModelBroker.Session;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -19,6 +20,10 @@ final class LedgerPolicy implements BrokerPolicy {
     final BatchRelay batches;
     private final Scheduler scheduler;
     private final Ledger ledger;
+
+    /** The messages whose rejection a one-way link has swallowed. */
+    private final Map<ModelConnection, List<Message>> lostRejections = new HashMap<>();
+
     private final int rateLimit;
     private final Map<ModelConnection, Deque<Long>> publishTimes = new HashMap<>();
 
@@ -102,6 +107,13 @@ final class LedgerPolicy implements BrokerPolicy {
             ledger.published(message);
             if (rejected) {
                 ledger.rejected(message);
+            }
+            if (!connection.transport.reachesClient()) {
+                List<Message> lost = lostRejections.computeIfAbsent(connection, any -> new ArrayList<>());
+                lost.forEach(ledger::rejectionStillInTransit);
+                if (rejected) {
+                    lost.add(message);
+                }
             }
             return;
         }

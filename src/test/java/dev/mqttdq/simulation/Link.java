@@ -111,6 +111,10 @@ final class Link {
             return latency.plusNanos(Math.max(0, stalledUntilNanos - scheduler.nanoTime()));
         }
 
+        boolean reachesClient() {
+            return reachesClient;
+        }
+
         void impair(State by) {
             reachesBroker &= by != State.SILENT;
             reachesClient &= by != State.SILENT && by != State.ONE_WAY;

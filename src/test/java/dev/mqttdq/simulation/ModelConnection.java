@@ -53,7 +53,7 @@ final class ModelConnection implements Link.Endpoint {
     @Nullable
     Session session;
 
-    private final Link.Connection transport;
+    final Link.Connection transport;
     private final WireTap tap;
     private final EmbeddedChannel codec = new EmbeddedChannel(new MqttDecoder(16 << 20, 200), MqttEncoder.INSTANCE);
     private final Map<Integer, String> aliases = new HashMap<>();
