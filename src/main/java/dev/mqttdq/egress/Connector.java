@@ -272,7 +272,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         } else {
             rejoinWithOthers(connection, reason.disconnect());
             connection = null;
-            endIdleBackOff();
+            endNeedlessBackOff();
             closedWhileIdle = !sender.hasMessages() && !reason.isBrokerFault();
             interruptInflight(reason);
             sender.sampleHangUps();
@@ -294,9 +294,12 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         }
     }
 
-    /** Idle connections could not get an acknowledgement, so their back-off must not delay the next message. */
-    private void endIdleBackOff() {
-        if (closedWhileIdle && sender.hasMessages()) {
+    /**
+     * Idle connections could not get an acknowledgement, so their back-off must not delay the next message. Nor may that
+     * of transient closes delay the search for a poison message.
+     */
+    private void endNeedlessBackOff() {
+        if ((closedWhileIdle && sender.hasMessages()) || sender.endTransientCloses()) {
             closedWhileIdle = false;
             session.proved();
             session.reconnectAfter(BackOff.RECONNECT);
@@ -377,7 +380,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         if (connection == null && feeds.any(PartitionFeed::blocksOthers)) {
             abandonSession("other messages need the memory");
         }
-        endIdleBackOff();
+        endNeedlessBackOff();
         sender.sampleHangUps();
         RemoteException timeout = sender.checkAckTimeout(connection);
         if (timeout != null) {

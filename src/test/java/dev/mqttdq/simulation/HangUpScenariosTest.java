@@ -282,6 +282,35 @@ class HangUpScenariosTest {
         assertThat(counts().drop()).isEqualTo(5);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 5, 15, 25})
+    void theSearchForAPoisonMessageBeginsOneMinuteAfterARecovery(int poisonAfterSeconds) throws IOException {
+        start(1, 30, "bridges.up.pool_size = 1");
+        hangUpFor(ofSeconds(10), "data/");
+        publish("recovers");
+        awaitAllPublished();
+        site.run(ofSeconds(poisonAfterSeconds));
+        hangUpFor(ofMinutes(10), "data/poison");
+        publish("poison");
+
+        site.runUntil(ofSeconds(65 - poisonAfterSeconds), this::hasParkedTopic);
+    }
+
+    /** Each connection may fill its window from another partition. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void theSearchForPoisonMessagesBeginsBeforeTheBackOff(int seed) throws IOException {
+        start(seed, 30, "bridges.up { pool_size = 1, buffer_pool_size = 16, max_inflight = 1 }");
+        hangUpFor(ofMinutes(10), "data/");
+        publish(200, 100, Duration.ZERO);
+
+        site.runUntil(ofSeconds(10), this::hasParkedTopic);
+    }
+
+    private boolean hasParkedTopic() {
+        return site.bridge("up").connectors().toString().contains("fails after publishing");
+    }
+
     private void closeOnLargeMessages() {
         site.cloud.model.policies.add(new BrokerPolicy() {
             @Override

@@ -107,7 +107,11 @@ public final class HangUpPolicy {
         if (closes < Disconnect.CLOSES_FOR_SUSPICION) {
             return Suspicion.NONE;
         }
-        return now - transientUntilNanos < 0 ? Suspicion.TRANSIENT : Suspicion.SUSPECTED;
+        return areClosesTransient(now) ? Suspicion.TRANSIENT : Suspicion.SUSPECTED;
+    }
+
+    public synchronized boolean areClosesTransient(long now) {
+        return now - transientUntilNanos < 0;
     }
 
     /** @param timeout {@code hang_up_timeout_s} */

@@ -83,6 +83,9 @@ public abstract class Sender<T extends Transmission> {
 
     private int parkedTopics;
     private int unrelatedCloses;
+    /** Since the last response or suspicion. */
+    private int closesInARow;
+
     private boolean retryFailed;
     private @Nullable DeliveryProblem hangUpProblem;
     private long connectedAt;
@@ -241,7 +244,7 @@ public abstract class Sender<T extends Transmission> {
         hangUps.closed(reason, now());
         turns.leave(this);
         suspicion = !inflight.isEmpty() && mayBeOwnFault(reason) && !skipUnrelatedClose(reason)
-                ? hangUps.suspicion(countClose(), reason, now())
+                ? judgeClose(reason)
                 : Suspicion.NONE;
         outcomes.countRetries(
                 reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, inflightMessages());
@@ -251,6 +254,28 @@ public abstract class Sender<T extends Transmission> {
                     .max()
                     .ifPresent(ackTimeout::timedOut);
         }
+    }
+
+    private Suspicion judgeClose(RemoteException reason) {
+        int closes = countClose();
+        // If partitions take turns in the window, the reconnect back-off would begin before any message is suspected.
+        if (++closesInARow >= BackOff.QUICK_RECONNECTS) {
+            closes = Disconnect.CLOSES_FOR_SUSPICION;
+        }
+        Suspicion result = hangUps.suspicion(closes, reason, now());
+        if (result == Suspicion.SUSPECTED) {
+            closesInARow = 0;
+        }
+        return result;
+    }
+
+    /** Returns true once, when the last close was taken as transient and the next one would not be. */
+    public final boolean endTransientCloses() {
+        boolean ended = suspicion == Suspicion.TRANSIENT && !hangUps.areClosesTransient(now());
+        if (ended) {
+            suspicion = Suspicion.NONE;
+        }
+        return ended;
     }
 
     /** Fails all packets in flight, and reads the partitions again from their first unsettled messages. */
@@ -359,6 +384,7 @@ public abstract class Sender<T extends Transmission> {
         }
         if (isResponse(failure)) {
             suspicion = Suspicion.NONE;
+            closesInARow = 0;
             onResponse.run();
             ackTimeout.acknowledged(packet.publish().payload().length, now() - packet.sentAtNanos());
         }
