@@ -277,7 +277,10 @@ final class Simulation {
         if (status.text().contains("the key index is full")) {
             ledger.reach.occurred(Reach.Event.KEY_INDEX_FULL);
         }
-        if (status.subscribed() && !world.scenario.isDisabled(route)) {
+        // Behind a hung disk, this can still be the bridge that is waiting to be disabled.
+        if (status.subscribed()
+                && !world.scenario.isDisabled(route)
+                && !ledger.faults.within(Duration.ofSeconds(5), host.name, Fault.DISK_HANG::equals)) {
             ledger.subscribedAgain(route);
         }
 
