@@ -324,6 +324,10 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     /** Keeps the deliveries for a resumed session, or requeues their messages. */
     private void interruptInflight(RemoteException reason) {
         sender.disconnected(reason);
+        if (sender.wasCutByLink(reason)) {
+            // If few connections last until an acknowledgement, a back-off would starve the link.
+            session.proved();
+        }
         boolean resumable = !paused && !sender.isRestricted() && sender.hasQos2Inflight();
         if ((!resumable || !resumption.suspend()) && sender.interrupt(reason)) {
             session.proved();

@@ -132,6 +132,20 @@ class FlappingLinkScenariosTest {
                 .isEqualTo(suspected);
     }
 
+    /** Two of three connections end before the SUBACK for the receipts, and the third before the PUBACK. */
+    @Test
+    void cutsThatRaiseNoSuspicionCauseNoBackOff() throws IOException {
+        site.start(UP + "bridges.up.batch { topic = b, receipts = true, max_delay = 0s }");
+        site.run(ofSeconds(5));
+        cutAfter(IntStream.range(0, 14)
+                .mapToObj(connection -> connection % 3 == 2 ? 1_750 : 900)
+                .toList());
+        site.uplink.cut();
+        publishLive(1, 1);
+
+        site.runUntil(ofSeconds(25), () -> site.bridge("up").connectors().get(0).reconnects() > 14);
+    }
+
     /** Each cut comes between the PUBREC and the PUBCOMP. */
     @ParameterizedTest
     @CsvSource({"8, false", "16, true"})

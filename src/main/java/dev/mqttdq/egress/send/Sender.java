@@ -256,6 +256,11 @@ public abstract class Sender<T extends Transmission> {
         }
     }
 
+    /** Whether the last close has cut packets off without raising a suspicion, which only a limited number can. */
+    public final boolean wasCutByLink(RemoteException reason) {
+        return suspicion == Suspicion.NONE && !inflight.isEmpty() && mayBeOwnFault(reason) && reason.code() == 0;
+    }
+
     private Suspicion judgeClose(RemoteException reason) {
         int closes = countClose();
         // If partitions take turns in the window, the reconnect back-off would begin before any message is suspected.
