@@ -327,6 +327,14 @@ final class Ledger {
                 .forEach(message -> ordering.mayBeLate(message, "a restart undid its eviction"));
     }
 
+    /** A message whose dead letter a failing disk has not stored is still in the queue at the next start. */
+    private void deadLettersUndone(String host) {
+        messages.stream()
+                .filter(message -> message.isPending() && ordering.isOvertaken(message) && isDeliveredBy(host, message))
+                .filter(message -> isStorageImpaired(host) && hasFailed(message, routes.apply(message.route)))
+                .forEach(message -> ordering.mayBeLate(message, "a restart undid its dead letter"));
+    }
+
     void replayed(Message message) {
         trace.add("replaying " + message);
         require(message.isPassedOn(), "%s is replayed although it was never delivered", message);
@@ -581,6 +589,7 @@ final class Ledger {
 
     /** Returns the host's entry in {@link #unsyncedAtKill}, which is empty if this process had the time for an fsync. */
     private List<Message> processEnded(String host) {
+        deadLettersUndone(host);
         List<Message> unsynced = unsyncedAtKill.computeIfAbsent(host, any -> new ArrayList<>());
         Long since = runningSince.remove(host);
         if (since != null && scheduler.nanoTime() - since > SYNCED.toNanos() && !isStorageImpaired(host)) {
