@@ -41,6 +41,8 @@ class KilledQueuesIT {
         consume();
         try (WireClient early = node.client(choose())) {
             publishToTheChosen(early);
+            // After the last settlement, which a kill within its commit window would undo.
+            Publisher.publishAll(local, 1, 1, "window/t");
             await("the commit window is over")
                     .atMost(Duration.ofMinutes(1))
                     .until(() -> node.oldestAgeMillis("window") > 1_000);
@@ -114,7 +116,6 @@ class KilledQueuesIT {
             consumer.awaitLines(100);
         }
         local.awaitAcknowledged("queue.consumed.", 100);
-        Publisher.publishAll(local, 1, 1, "window/t");
     }
 
     @Test
