@@ -323,8 +323,8 @@ final class Connector implements ConnectionListener<PublishingConnection> {
 
     /** Keeps the deliveries for a resumed session, or requeues their messages. */
     private void interruptInflight(RemoteException reason) {
-        sender.disconnected(reason);
-        if (sender.wasCutByLink(reason)) {
+        boolean needsNoBackOff = sender.disconnected(reason);
+        if (needsNoBackOff) {
             // If few connections last until an acknowledgement, a back-off would starve the link.
             session.proved();
         }

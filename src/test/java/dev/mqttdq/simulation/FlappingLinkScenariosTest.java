@@ -75,6 +75,11 @@ class FlappingLinkScenariosTest {
         }
     }
 
+    private boolean isSuspectedAfter(int cuts) {
+        site.runUntil(ofMinutes(10), () -> site.bridge("up").connectors().get(0).reconnects() > cuts);
+        return site.bridge("up").connectors().toString().contains("fails after publishing");
+    }
+
     private List<Integer> delivered() {
         return site.cloud.values("data/live").stream()
                 .map(Integer::valueOf)
@@ -124,12 +129,9 @@ class FlappingLinkScenariosTest {
         site.run(ofSeconds(5));
         site.uplink.onConnect = connection -> site.scheduler.after(ofMillis(900), connection::reset);
         site.uplink.cut();
-
         publishLive(1, 1);
-        site.runUntil(ofMinutes(10), () -> site.bridge("up").connectors().get(0).reconnects() > cuts);
 
-        assertThat(site.bridge("up").connectors().toString().contains("fails after publishing"))
-                .isEqualTo(suspected);
+        assertThat(isSuspectedAfter(cuts)).isEqualTo(suspected);
     }
 
     /** Two of three connections end before the SUBACK for the receipts, and the third before the PUBACK. */
@@ -156,10 +158,7 @@ class FlappingLinkScenariosTest {
         site.uplink.cut();
         publishLive(1, 2);
 
-        site.runUntil(ofMinutes(10), () -> site.bridge("up").connectors().get(0).reconnects() > cuts);
-
-        assertThat(site.bridge("up").connectors().toString().contains("fails after publishing"))
-                .isEqualTo(suspected);
+        assertThat(isSuspectedAfter(cuts)).isEqualTo(suspected);
     }
 
     @Test

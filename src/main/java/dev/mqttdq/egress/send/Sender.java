@@ -239,13 +239,17 @@ public abstract class Sender<T extends Transmission> {
         }
     }
 
-    /** Counts the retries that a disconnect causes. The packets stay in flight until {@link #requeue} or {@link #resume}. */
-    public final void disconnected(RemoteException reason) {
+    /**
+     * Counts the retries that a disconnect causes. The packets stay in flight until {@link #requeue} or {@link #resume}.
+     *
+     * @return whether a close without a reason code, or a timeout, interrupted packets and raised no suspicion. That can
+     *     happen only a limited number of times in a row, so the reconnect needs no back-off.
+     */
+    public final boolean disconnected(RemoteException reason) {
         hangUps.closed(reason, now());
         turns.leave(this);
-        suspicion = !inflight.isEmpty() && mayBeOwnFault(reason) && !skipUnrelatedClose(reason)
-                ? judgeClose(reason)
-                : Suspicion.NONE;
+        boolean mayBeCausedByPacket = !inflight.isEmpty() && mayBeOwnFault(reason);
+        suspicion = mayBeCausedByPacket && !skipUnrelatedClose(reason) ? judgeClose(reason) : Suspicion.NONE;
         outcomes.countRetries(
                 reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, inflightMessages());
         if (reason.isTimeout()) {
@@ -254,16 +258,12 @@ public abstract class Sender<T extends Transmission> {
                     .max()
                     .ifPresent(ackTimeout::timedOut);
         }
-    }
-
-    /** Whether the last close has cut packets off without raising a suspicion, which only a limited number can. */
-    public final boolean wasCutByLink(RemoteException reason) {
-        return suspicion == Suspicion.NONE && !inflight.isEmpty() && mayBeOwnFault(reason) && reason.code() == 0;
+        return mayBeCausedByPacket && suspicion == Suspicion.NONE && reason.code() == 0;
     }
 
     private Suspicion judgeClose(RemoteException reason) {
         int closes = countClose();
-        // If partitions take turns in the window, the reconnect back-off would begin before any message is suspected.
+        // Bounds the quick reconnects if partitions take turns in the window, so that no message collects the closes.
         if (++closesInARow >= BackOff.QUICK_RECONNECTS) {
             closes = Disconnect.CLOSES_FOR_SUSPICION;
         }
