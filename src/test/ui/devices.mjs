@@ -65,6 +65,7 @@ async function listsManyClients() {
   await page.goto(`${address}/ui/#/clients`);
   await page.getByText('Showing 100 of 2,000').waitFor();
   assert.match(await page.getByRole('table', {name: 'Refused logins'}).innerText(), /pump-7.*bad credentials/s);
+  assert.match(await page.getByText('Last refusal').innerText(), /user fan\.2, client .*devices\/fan\.2\/admin/);
   await look('clients');
   await onPhone(async () => assert.ok(await page.locator('.client').first().evaluate(row => row.clientHeight) < 60));
   await button('Show more').click();

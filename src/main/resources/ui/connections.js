@@ -5,7 +5,7 @@ import {portsOf} from './devices.js';
 import {count, moment, rate, some} from './format.js';
 import {useLive} from './live.js';
 
-/** @typedef {{at: string, clientid: string, topic?: string, reason: string}} Refusal */
+/** @typedef {{at: string, clientid: string, username?: string, topic?: string, reason: string}} Refusal */
 /**
  * @typedef {{clientid: string, username?: string, address: string, since: string, published: number, publish_rate: number,
  *     consumed: number, consume_rate: number, unstored: number, throttled: boolean, subscriptions: string[],
@@ -104,6 +104,7 @@ function RefusedLogins({logins}) {
 }
 
 /** @param {{refusal: Refusal}} props */
-function LastRefusal({refusal: {at, clientid, topic, reason}}) {
-  return html`<p class="reason partial">Last refusal (${moment(at)}, ${clientid}): ${topic && html`<code>${topic}</code>: `}${reason}</p>`;
+function LastRefusal({refusal: {at, clientid, username, topic, reason}}) {
+  const client = username ? `user ${username}, client ${clientid}` : clientid;
+  return html`<p class="reason partial">Last refusal (${moment(at)}, ${client}): ${topic && html`<code>${topic}</code>: `}${reason}</p>`;
 }

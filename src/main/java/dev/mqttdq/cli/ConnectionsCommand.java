@@ -60,10 +60,12 @@ final class ConnectionsCommand implements Runnable {
         if (listener.problem() != null) {
             terminal.out().println(Terminal.printable("Problem: " + listener.problem()));
         }
-        if (listener.lastRefusal() != null) {
+        ListenerView.LastRefusal refusal = listener.lastRefusal();
+        if (refusal != null) {
+            String user = refusal.username() == null ? "" : " (user " + refusal.username() + ")";
             terminal.out()
-                    .println(Terminal.printable("Last refusal: "
-                            + listener.lastRefusal().clientid() + ", " + describe(listener.lastRefusal())));
+                    .println(Terminal.printable(
+                            "Last refusal: " + refusal.clientid() + user + ", " + describe(refusal)));
         }
         terminal.out().println();
         terminal.table(

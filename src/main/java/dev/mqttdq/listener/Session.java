@@ -309,7 +309,11 @@ final class Session implements PublishQueue.Owner {
 
     void refused(@Nullable String topic, String reason) {
         lastRefusal = new ListenerView.LastRefusal(
-                context.clock().instant(), name.clientId(), topic == null ? null : Printable.of(topic), reason);
+                context.clock().instant(),
+                name.clientId(),
+                name.username(),
+                topic == null ? null : Printable.of(topic),
+                reason);
         context.reports().remember(lastRefusal);
     }
 }

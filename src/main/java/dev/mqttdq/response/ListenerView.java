@@ -64,8 +64,15 @@ public record ListenerView(
             List<String> subscriptions,
             @Nullable LastRefusal lastRefusal) {}
 
-    /** @param topic Of the message or subscription; absent if the packet could not be read */
+    /**
+     * @param username Absent for an anonymous client
+     * @param topic Of the message or subscription; absent if the packet could not be read
+     */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record LastRefusal(
-            Instant at, String clientid, @Nullable String topic, String reason) {}
+            Instant at,
+            String clientid,
+            @Nullable String username,
+            @Nullable String topic,
+            String reason) {}
 }
