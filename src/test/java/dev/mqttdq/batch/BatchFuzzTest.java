@@ -14,10 +14,13 @@ import java.util.Random;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Reads seeded mutations of a batch and a receipt in a JVM with a small heap. Each must be read or refused. */
+@Tag("slow")
+@Tag("ci")
 class BatchFuzzTest {
 
     private static final Pattern VALUE = Pattern.compile("\"[\\w/=-]*\"|\\d+|true|\\[[^\\[\\]]*]|\\{[^{}]*}");

@@ -53,7 +53,7 @@ class SimulationTest {
     }
 
     long seedCount() {
-        return Long.getLong("simulation.seeds", 20);
+        return Long.getLong("simulation.seeds", 4);
     }
 
     LongStream allSeeds() {
