@@ -328,11 +328,37 @@ final class Connector implements ConnectionListener<PublishingConnection> {
             // If few connections last until an acknowledgement, a back-off would starve the link.
             session.proved();
         }
-        boolean resumable = !paused && !sender.isRestricted() && sender.hasQos2Inflight();
-        if ((!resumable || !resumption.suspend()) && sender.interrupt(reason)) {
+        if (!suspendSession() && sender.interrupt(reason)) {
             session.proved();
             session.reconnectAfter(context.hangUps().turns().reconnectDelay());
         }
+    }
+
+    /** Returns whether the messages stay in flight. If a persistent session cannot keep them, the log says why. */
+    private boolean suspendSession() {
+        if (!resumption.isEnabled() || !sender.hasQos2Inflight()) {
+            return false;
+        }
+        String obstacle;
+        if (paused) {
+            obstacle = "the bridge is paused";
+        } else if (sender.isRestricted()) {
+            obstacle = "a suspected poison message is retried alone";
+        } else {
+            obstacle = resumption.suspend();
+        }
+        if (obstacle != null) {
+            logNotResumed(obstacle);
+        }
+        return obstacle == null;
+    }
+
+    private void logNotResumed(String why) {
+        log.warn(
+                "{}: the session at the remote is not resumed ({}); {} messages may be duplicated",
+                settings.name(),
+                why,
+                sender.inflightMessages());
     }
 
     private void logDiagnosis() {
@@ -348,11 +374,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     private void abandonSession(String why) {
         if (!sender.isIdle()) {
             Assert.state(connection == null, "messages are requeued while their connection is open");
-            log.warn(
-                    "{}: the session at the remote is not resumed ({}); {} messages may be duplicated",
-                    settings.name(),
-                    why,
-                    sender.inflightMessages());
+            logNotResumed(why);
             resumption.abandon();
             sender.requeue(new RemoteException(Reason.CONNECTION_LOST, "session lost"));
         }

@@ -130,15 +130,27 @@ final class SessionResumption {
         return next == Step.RESUME;
     }
 
-    /** The connection closed with QoS 2 messages in flight. Returns whether to keep them for a resumed session. */
-    boolean suspend() {
+    boolean isEnabled() {
+        return enabled;
+    }
+
+    /** The connection closed with QoS 2 messages in flight. Returns why they cannot be resumed, or null to keep them. */
+    @Nullable
+    String suspend() {
+        next = Step.CLEAN_START;
+        if (markerTopic == null) {
+            return "it could not be marked for a later check";
+        }
+        if (checks >= SessionMarker.MAX_CHECKS) {
+            return "its " + SessionMarker.MAX_CHECKS + " checks are used up";
+        }
         // A poison message would end every resumed connection, and never be isolated.
-        boolean worthTrying = markerTopic != null
-                && checks < SessionMarker.MAX_CHECKS
-                && fruitlessResumes < Disconnect.CLOSES_FOR_SUSPICION;
-        next = worthTrying ? Step.RESUME : Step.CLEAN_START;
-        fruitlessResumes += worthTrying ? 1 : 0;
-        return next == Step.RESUME;
+        if (fruitlessResumes >= Disconnect.CLOSES_FOR_SUSPICION) {
+            return fruitlessResumes + " resumed connections in a row have ended without an acknowledgement";
+        }
+        fruitlessResumes++;
+        next = Step.RESUME;
+        return null;
     }
 
     /** The interrupted messages were requeued, so their session must be discarded. */

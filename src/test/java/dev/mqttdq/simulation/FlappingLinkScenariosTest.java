@@ -229,4 +229,20 @@ class FlappingLinkScenariosTest {
         site.runUntil(ofSeconds(30), () -> site.bridge("up").counts().publish() == 1);
         assertThat(site.cloud.values("data/live")).containsExactly("0");
     }
+
+    /** Each cut comes after the session check, and before the next acknowledgement. */
+    @ParameterizedTest
+    @CsvSource({"persistent, 4, false", "persistent, 5, true", "clean, 5, false"})
+    void givingUpAPersistentSessionIsLogged(String session, int cuts, boolean logged) throws IOException {
+        site.start(UP + "bridges.up { remote_session = %s, pool_size = 1 }".formatted(session));
+        site.run(ofSeconds(10));
+        publishLive(1, 2);
+        cutAfter(Collections.nCopies(cuts, 1_400));
+        site.uplink.cut();
+
+        site.runUntil(ofSeconds(60), () -> site.bridge("up").counts().publish() == 1);
+        assertThat(site.trace.toString().contains("is not resumed (5 resumed connections in a row"))
+                .as("%s", site.trace)
+                .isEqualTo(logged);
+    }
 }

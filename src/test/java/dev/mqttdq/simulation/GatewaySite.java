@@ -26,6 +26,7 @@ final class GatewaySite implements AutoCloseable {
 
     final Random random = new Random(1);
     final Scheduler scheduler = new Scheduler(random);
+    final Trace trace = new Trace(scheduler);
 
     final ScriptedBroker local = new ScriptedBroker();
     final ScriptedBroker cloud = new ScriptedBroker();
@@ -44,7 +45,7 @@ final class GatewaySite implements AutoCloseable {
     private final Link loopback = new Link(scheduler, local, Duration.ofMillis(1));
     private final AnnotationConfigApplicationContext context =
             new AnnotationConfigApplicationContext(Simulator.Flows.class);
-    private final LogCapture logs = new LogCapture(scheduler, new Trace(scheduler));
+    private final LogCapture logs = new LogCapture(scheduler, trace);
     private final Path directory;
     private @Nullable SimulatedPlatform platform;
     private @Nullable BridgeAssembly bridges;
