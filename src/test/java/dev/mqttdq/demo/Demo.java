@@ -13,6 +13,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
@@ -23,10 +24,12 @@ import org.springframework.context.ConfigurableApplicationContext;
 public final class Demo {
 
     private static final Path DIRECTORY = Path.of("target", "demo");
+    private static final String LOGGING = "dev/mqttdq/demo/logback.xml";
 
     private Demo() {}
 
     public static void main(String[] args) {
+        useOwnLogging();
         if (Stream.of(args).anyMatch("kafka"::equals)) {
             KafkaDemo.run();
             return;
@@ -69,6 +72,15 @@ public final class Demo {
         System.out.print(welcome(
                 local, remote, context.getEnvironment().getRequiredProperty("local.server.port", Integer.class)));
         remote.obeyEnter();
+    }
+
+    /** Logback and Spring Boot each look for a configuration, and would otherwise find that of the tests. */
+    private static void useOwnLogging() {
+        System.setProperty("logback.configurationFile", LOGGING);
+        LoggerFactory.getILoggerFactory();
+        // Spring Boot warns about this property.
+        System.clearProperty("logback.configurationFile");
+        System.setProperty("logging.config", "classpath:" + LOGGING);
     }
 
     private static Map<String, Object> settings(EmbeddedBroker local, RemoteSite remote, int restPort) {
