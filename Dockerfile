@@ -1,10 +1,10 @@
-# docker build -t mqtt-dq:0.7.0 .
+# docker build -t mqtt-dq:0.8.0 .
 # With --build-arg PREBUILT=true, the build uses target/mqtt-dq.jar instead of compiling the sources.
 FROM docker.io/library/maven:3.9-eclipse-temurin-17 AS build
 ARG PREBUILT=false
 WORKDIR /build
 COPY . .
-RUN if [ "$PREBUILT" != true ]; then rm -rf target && mvn -B -q compile jar:jar spring-boot:repackage@repackage; fi \
+RUN if [ "$PREBUILT" != true ]; then rm -rf target && mvn -B -q -Psbom compile jar:jar spring-boot:repackage@repackage; fi \
     && java -Djarmode=tools -jar target/mqtt-dq.jar extract --layers --destination extracted
 
 FROM docker.io/library/eclipse-temurin:17-jre-noble

@@ -13,7 +13,7 @@
   <groupId>dev.mqttdq</groupId>
   <artifactId>mqtt-dq</artifactId>
   <!-- The only source of the version. CONTRIBUTING.md explains how to change it. -->
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <name>mqtt-dq</name>
   <description>MQTT bridges and message queues on disk, beside any MQTT broker</description>
   <!-- Empty, so that the packages do not inherit the home page of the parent. -->
@@ -31,12 +31,12 @@
     <!-- Two builds of the same sources give the same jar. -->
     <project.build.outputTimestamp>2026-12-01T00:00:00Z</project.build.outputTimestamp>
     <start-class>dev.mqttdq.MqttDqApplication</start-class>
-    <spring-cloud.version>2026.0.0</spring-cloud.version>
+    <spring-cloud.version>2026.0.1</spring-cloud.version>
     <paho.version>1.2.5</paho.version>
     <h2-mvstore.version>2.4.240</h2-mvstore.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
     <picocli.version>4.7.7</picocli.version>
-    <re2j.version>1.8</re2j.version>
+    <re2j.version>1.9</re2j.version>
     <!-- test -->
     <!-- Each JVM lives for minutes, and shares two processors with others: the second compiler costs more than it saves.
          Bytecode is still verified where a test starts the service as a process. The sizes avoid full collections and recompilation. -->
@@ -53,6 +53,9 @@
     <helm-java.version>0.0.21</helm-java.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <!-- build -->
+    <!-- The phase "none" leaves a step out. The profiles "sbom" and "packages" add the SBOM, the tarball and the Debian package. -->
+    <sbom.phase>none</sbom.phase>
+    <packages.phase>none</packages.phase>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <spotless.version>3.11.0</spotless.version>
@@ -470,6 +473,7 @@
         <artifactId>cyclonedx-maven-plugin</artifactId>
         <executions>
           <execution>
+            <phase>${sbom.phase}</phase>
             <configuration>
               <outputDirectory>${project.build.directory}/sbom</outputDirectory>
               <includeTestScope>false</includeTestScope>
@@ -507,7 +511,7 @@
         <executions>
           <execution>
             <id>cli</id>
-            <phase>package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>single</goal>
             </goals>
@@ -520,7 +524,7 @@
           </execution>
           <execution>
             <id>tarball</id>
-            <phase>package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>single</goal>
             </goals>
@@ -538,7 +542,7 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
-            <phase>prepare-package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>run</goal>
             </goals>
@@ -556,7 +560,7 @@
         <version>${jdeb.version}</version>
         <executions>
           <execution>
-            <phase>package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>jdeb</goal>
             </goals>
@@ -660,6 +664,26 @@
 
   <profiles>
     <profile>
+      <!-- A jar that is built with -DskipTests is meant for use, so it lists its libraries. -->
+      <id>sbom</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <properties>
+        <sbom.phase>generate-resources</sbom.phase>
+      </properties>
+    </profile>
+    <profile>
+      <!-- For packaging/release: target/mqtt-dq.tar.gz and target/mqtt-dq.deb. -->
+      <id>packages</id>
+      <properties>
+        <sbom.phase>generate-resources</sbom.phase>
+        <packages.phase>package</packages.phase>
+      </properties>
+    </profile>
+    <profile>
       <!-- Checks the formatting, and compiles with Error Prone and NullAway. .ci/lint runs it on a fresh copy, because compiled files are not checked again. -->
       <id>lint</id>
       <properties>
@@ -742,7 +766,6 @@
       <id>quick</id>
       <properties>
         <maven.compiler.useIncrementalCompilation>false</maven.compiler.useIncrementalCompilation>
-        <cyclonedx.skip>true</cyclonedx.skip>
         <enforcer.skip>true</enforcer.skip>
       </properties>
     </profile>
@@ -771,6 +794,8 @@
         <simulation.seeds>60</simulation.seeds>
         <!-- These tests mostly wait for timeouts and other processes, so more of them fit beside each other. -->
         <it.forks>4</it.forks>
+        <sbom.phase>generate-resources</sbom.phase>
+        <packages.phase>package</packages.phase>
       </properties>
       <build>
         <plugins>
@@ -903,11 +928,8 @@
       </build>
     </profile>
     <profile>
-      <!-- The demonstration of the README, and no more than it runs: without the SBOM and the tests. -->
+      <!-- The demonstration of the README, and no more than it runs: without the tests. -->
       <id>demo</id>
-      <properties>
-        <cyclonedx.skip>true</cyclonedx.skip>
-      </properties>
       <build>
         <plugins>
           <plugin>
@@ -929,6 +951,9 @@
     <profile>
       <!-- An image without an engine: ./mvnw -Pimage package jib:build -Djib.to.image=registry.example.com/mqtt-dq:VERSION -->
       <id>image</id>
+      <properties>
+        <sbom.phase>generate-resources</sbom.phase>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -35,6 +35,8 @@ class PackagedJarIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void isSmallAndListsItsContentsAndLicences() throws IOException {
         assertThat(Files.size(JAR)).isLessThan(65_000_000);
         try (JarFile jar = new JarFile(JAR.toFile())) {

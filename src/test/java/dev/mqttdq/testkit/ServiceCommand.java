@@ -101,7 +101,7 @@ final class ServiceCommand {
     private static Predicate<String> delivered(Path classes) {
         Path list = classes.resolve("META-INF/sbom/application.cdx.json");
         if (!Files.exists(list)) {
-            // Maven writes no SBOM while it is offline. The embedded broker would bring its own logging.
+            // The default build writes no SBOM. The embedded broker would bring its own logging.
             return file -> file.endsWith(".jar") && !file.startsWith("hivemq-community-edition");
         }
         return JsonMapper.shared()
