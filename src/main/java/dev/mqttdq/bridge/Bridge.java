@@ -24,6 +24,7 @@ import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.lifecycle.Running;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
+import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -420,7 +421,9 @@ final class Bridge implements Running {
                 partition.buffered(),
                 partition.bytesOnDisk(),
                 limitBytes,
-                oldest == 0 ? 0 : Math.max(0, context.wallClock().millis() - oldest),
+                oldest == 0
+                        ? 0
+                        : Math.max(0, context.wallClock().millis() - AgeClock.corrected(context.wallClock(), oldest)),
                 partition.problem(),
                 partition.broken());
     }

@@ -1,6 +1,7 @@
 package dev.mqttdq.message;
 
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -75,6 +76,12 @@ public record BridgeMessage(
         List<UserProperty> all = new ArrayList<>(properties.userProperties());
         all.add(new UserProperty(ARRIVED_AT, arrival.toString()));
         return new BridgeMessage(topic, payload, qos, retain, arrivedAtMillis, properties.withUserProperties(all));
+    }
+
+    /** The message with the arrival time that the clock now knows to be right. */
+    public BridgeMessage correctedBy(InstantSource clock) {
+        long corrected = AgeClock.corrected(clock, arrivedAtMillis);
+        return corrected == arrivedAtMillis ? this : withArrival(corrected);
     }
 
     /** The same message in another clock's time base. */

@@ -6,6 +6,7 @@ import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.lifecycle.Managed;
 import dev.mqttdq.lifecycle.UnitState;
+import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.queues.dispatch.Priority;
 import dev.mqttdq.queues.placement.Instances;
@@ -228,7 +229,9 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         stored.messages(),
                         stored.liveBytes(),
                         stored.bytesOnDisk(),
-                        oldest == 0 ? 0 : Math.max(0, context.clock().millis() - oldest),
+                        oldest == 0
+                                ? 0
+                                : Math.max(0, context.clock().millis() - AgeClock.corrected(context.clock(), oldest)),
                         dispatched.consumers.get(),
                         silent,
                         dispatched.inflight.get(),

@@ -300,7 +300,11 @@ final class MessageQueue implements Running {
                 && settings.deadLetterQueue() != null;
         CompletableFuture<Void> stored = new CompletableFuture<>();
         boolean accepted = !mayCycle
-                && intake.take(letter.message().arrivingAt(runtime.wallClock().millis()), AppendListener.of(stored));
+                && intake.take(
+                        letter.message()
+                                .correctedBy(runtime.wallClock())
+                                .arrivingAt(runtime.wallClock().millis()),
+                        AppendListener.of(stored));
         return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
     }
 
@@ -328,7 +332,9 @@ final class MessageQueue implements Running {
     public int resend(List<Found> found) {
         long now = runtime.wallClock().millis();
         return deadLetters.resend(
-                found, (letter, listener) -> store.append(letter.message().arrivingAt(now), listener));
+                found,
+                (letter, listener) -> store.append(
+                        letter.message().correctedBy(runtime.wallClock()).arrivingAt(now), listener));
     }
 
     PartitionSnapshot stored() {

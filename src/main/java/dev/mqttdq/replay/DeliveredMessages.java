@@ -238,7 +238,10 @@ public final class DeliveredMessages {
      * @param maxAge the bridge's {@code queue.max_age}; zero for none
      */
     CompletableFuture<Page> read(ReplayRange range, Span span, Duration maxAge) {
-        return read(span, entry -> range.contains(entry) && !hasExpired(entry.message, maxAge, clock.millis()));
+        return read(
+                span,
+                entry ->
+                        range.contains(entry) && !hasExpired(entry.message.correctedBy(clock), maxAge, clock.millis()));
     }
 
     /** Deletes the messages of the range at the start of a span, including those that are too old for a replay. */

@@ -227,10 +227,11 @@ final class Replay {
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         for (long weight = 0; weight < chunkWeight && !read.isEmpty(); ) {
             BridgeMessage original = read.remove().message();
-            if (!DeliveredMessages.hasExpired(original, maxAge(), now)) {
+            BridgeMessage corrected = original.correctedBy(clock);
+            if (!DeliveredMessages.hasExpired(corrected, maxAge(), now)) {
                 // It arrives anew, so that it does not count as an old backlog.
                 MessageProperties remaining =
-                        original.unexpired(now).orElseThrow().properties();
+                        corrected.unexpired(now).orElseThrow().properties();
                 CompletableFuture<Void> written = new CompletableFuture<>();
                 target.append(
                         new BridgeMessage(original.topic(), original.payload(), original.qos(), false, now, remaining),

@@ -3,6 +3,7 @@ package dev.mqttdq.version;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.Properties;
 
 /**
@@ -13,7 +14,12 @@ import java.util.Properties;
  */
 public record BuildInfo(String version, String commit) {
 
-    public static final BuildInfo CURRENT = of(load("/META-INF/build-info.properties"), load("/git.properties"));
+    private static final Properties BUILD = load("/META-INF/build-info.properties");
+
+    public static final BuildInfo CURRENT = of(BUILD, load("/git.properties"));
+
+    /** The {@code project.build.outputTimestamp} of {@code pom.xml}; the epoch if Maven did not build the classes. */
+    public static final Instant TIME = Instant.parse(BUILD.getProperty("build.time", Instant.EPOCH.toString()));
 
     static BuildInfo of(Properties build, Properties git) {
         String commit = git.getProperty("git.commit.id.abbrev", "unknown");

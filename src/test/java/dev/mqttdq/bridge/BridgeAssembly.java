@@ -21,8 +21,28 @@ public record BridgeAssembly(LifecycleManager<?> lifecycle, BridgeOperations ope
             Network network,
             LongSupplier nanoTime,
             InstantSource clock) {
+        return of(configuration, engine, queues, flows, network, nanoTime, clock, clock);
+    }
+
+    public static BridgeAssembly of(
+            ActiveConfiguration configuration,
+            Engine engine,
+            PartitionQueues queues,
+            Flows flows,
+            Network network,
+            LongSupplier nanoTime,
+            InstantSource messageClock,
+            InstantSource systemClock) {
         BridgeManager manager = BridgeConfiguration.manager(
-                configuration, engine, queues, flows, clock, clock, new SimpleMeterRegistry(), nanoTime, network);
+                configuration,
+                engine,
+                queues,
+                flows,
+                messageClock,
+                systemClock,
+                new SimpleMeterRegistry(),
+                nanoTime,
+                network);
         return new BridgeAssembly(manager, manager);
     }
 }

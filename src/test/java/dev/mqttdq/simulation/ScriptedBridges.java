@@ -11,6 +11,7 @@ import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.springframework.beans.DirectFieldAccessor;
@@ -65,7 +66,14 @@ final class ScriptedBridges {
             SimulatedPlatform process,
             Scheduler scheduler,
             ApplicationContext context) {
-        return start(new Reloadable(configuration), engine, process, scheduler, context);
+        return start(
+                new Reloadable(configuration),
+                engine,
+                process,
+                scheduler,
+                context,
+                scheduler.clock(),
+                scheduler.clock());
     }
 
     static BridgeAssembly start(
@@ -73,16 +81,18 @@ final class ScriptedBridges {
             Engine engine,
             SimulatedPlatform process,
             Scheduler scheduler,
-            ApplicationContext context) {
+            ApplicationContext context,
+            InstantSource messageClock,
+            InstantSource systemClock) {
         BridgeAssembly bridges = BridgeAssembly.of(
                 configuration,
                 engine,
-                new PartitionQueues(
-                        engine.logs(), scheduler.clock(), scheduler::nanoTime, () -> process, Runnable::run),
+                new PartitionQueues(engine.logs(), messageClock, scheduler::nanoTime, () -> process, Runnable::run),
                 new Flows(context.getBean(IntegrationFlowContext.class)),
                 new Network(process),
                 scheduler::nanoTime,
-                scheduler.clock());
+                messageClock,
+                systemClock);
         bridges.lifecycle().start();
         return bridges;
     }

@@ -13,6 +13,7 @@ import dev.mqttdq.queues.QueueAssembly;
 import dev.mqttdq.replay.ReplayProgress;
 import dev.mqttdq.replay.ReplayRange;
 import dev.mqttdq.replay.Replays;
+import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.disk.log.SimulatedDisk;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
@@ -21,6 +22,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
@@ -61,6 +64,12 @@ final class ScriptedSite implements AutoCloseable {
     @Nullable
     QueueAssembly queues;
 
+    /** If set, the next process reads it through a {@link MessageClock}, and was built when the simulation began. */
+    @Nullable
+    InstantSource systemClock;
+
+    private final Instant buildTime = scheduler.clock().instant();
+    private @Nullable MessageClock messageClock;
     private int starts;
     private int crashes;
     private boolean diskExhausted;
@@ -94,17 +103,22 @@ final class ScriptedSite implements AutoCloseable {
         SimulatedDisk disk = new SimulatedDisk(data(), create("links-" + ++starts), random);
         disk.setExhausted(diskExhausted);
         Engine engine = disk.engine(configuration, scheduler.clock());
-        bridges = ScriptedBridges.start(active, engine, process, scheduler, context);
+        InstantSource clock = scheduler.clock();
+        if (systemClock != null) {
+            messageClock = new MessageClock(systemClock, scheduler::nanoTime, engine.catalog(), buildTime);
+            clock = messageClock;
+        }
+        bridges = ScriptedBridges.start(
+                active, engine, process, scheduler, context, clock, systemClock == null ? clock : systemClock);
         if (!configuration.queues().declared().isEmpty()) {
             queues = QueueAssembly.of(
                     active,
                     engine,
-                    new PartitionQueues(
-                            engine.logs(), scheduler.clock(), scheduler::nanoTime, () -> process, Runnable::run),
+                    new PartitionQueues(engine.logs(), clock, scheduler::nanoTime, () -> process, Runnable::run),
                     new Flows(context.getBean(IntegrationFlowContext.class)),
                     new Network(process),
                     scheduler::nanoTime,
-                    scheduler.clock());
+                    clock);
             queues.lifecycle().start();
         }
     }
@@ -186,6 +200,9 @@ final class ScriptedSite implements AutoCloseable {
                 queues = null;
             }
             run(Duration.ofSeconds(5));
+            if (messageClock != null) {
+                messageClock.close();
+            }
             platform.close();
             platform = null;
         }

@@ -8,6 +8,7 @@ import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.catalog.MessageClock;
+import java.time.Instant;
 import java.util.List;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
@@ -65,7 +66,7 @@ class QueueTransferController {
     @PostMapping(QueueNode.PUT)
     ResponseEntity<Void> singleDeadLetter(@RequestParam String name, @RequestBody BridgeMessage message) {
         DeadLetter letter = new DeadLetter(
-                shifted(message, -clock.toWallTime(0).toEpochMilli()),
+                message.withArrival(clock.toStamp(Instant.ofEpochMilli(message.arrivedAtMillis()))),
                 DropReason.MAX_DELIVERIES,
                 0,
                 "",

@@ -220,10 +220,7 @@ class ReplayController {
     /** By the message clock, which omits steps of the system clock. */
     private long millis(String name, @Nullable String text, long absent) {
         try {
-            return text == null || text.isEmpty()
-                    ? absent
-                    : TimeSyntax.time(text, Instant.now(), null).toEpochMilli()
-                            - clock.toWallTime(0).toEpochMilli();
+            return text == null || text.isEmpty() ? absent : clock.toStamp(TimeSyntax.time(text, Instant.now(), null));
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, name + " " + e.getMessage(), e);
         } catch (ArithmeticException e) {

@@ -9,6 +9,7 @@ import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.placement.Instances;
@@ -143,13 +144,24 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
 
     @Override
     public CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages) {
-        return post(queue, QueueNode.BACKLOG, messages).handle((response, failure) -> failure == null);
+        List<BridgeMessage> corrected = messages.stream()
+                .map(message -> message.correctedBy(messageClock))
+                .toList();
+        return post(queue, QueueNode.BACKLOG, corrected).handle((response, failure) -> failure == null);
     }
 
     @Override
     public CompletableFuture<List<Boolean>> putDeadLetters(
             String queue, Destination destination, List<DeadLetter> letters) {
-        return post(queue, QueueNode.DEAD_LETTERS + "/" + destination, letters)
+        List<DeadLetter> corrected = letters.stream()
+                .map(letter -> new DeadLetter(
+                        letter.message().correctedBy(messageClock),
+                        letter.reason(),
+                        letter.attempts(),
+                        letter.detail(),
+                        AgeClock.corrected(messageClock, letter.givenUpAtMillis())))
+                .toList();
+        return post(queue, QueueNode.DEAD_LETTERS + "/" + destination, corrected)
                 .thenApply(body -> List.of(JSON.readValue(body, Boolean[].class)));
     }
 

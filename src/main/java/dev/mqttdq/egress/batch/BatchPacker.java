@@ -303,7 +303,8 @@ final class BatchPacker {
     private void dropUndeliverable(StreamCursor cursor, long nowMillis) {
         BridgeSettings current = settings.get();
         cursor.removeIf(stored -> {
-            Outgoing.Impossible expired = Outgoing.expiry(stored.message(), current, nowMillis);
+            Outgoing.Impossible expired = Outgoing.expiry(
+                    stored.message().correctedBy(context.runtime().wallClock()), current, nowMillis);
             if (expired != null) {
                 outcomes.drop(cursor.feed, stored, expired.reason(), 0, expired.detail());
             }

@@ -5,6 +5,7 @@ import dev.mqttdq.egress.retry.HangUpPolicy;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.SiteTag;
@@ -30,16 +31,17 @@ public record ConnectorContext(
 
     /** When a message first reached the bridge, by the system clock. */
     public long arrivalMillis(StoredMessage stored) {
-        return Append.originalArrival(stored)
+        return AgeClock.corrected(runtime.wallClock(), Append.originalArrival(stored))
                 + sending.systemClock().millis()
                 - runtime.wallClock().millis();
     }
 
     /** The message as it is forwarded, before the remote's limits apply. */
     public BridgeMessage forwarded(StoredMessage stored, BridgeSettings settings) {
+        BridgeMessage corrected = stored.message().correctedBy(runtime.wallClock());
         BridgeMessage message = settings.arrivalProperty()
-                ? stored.message().withArrivalProperty(Instant.ofEpochMilli(arrivalMillis(stored)))
-                : stored.message();
+                ? corrected.withArrivalProperty(Instant.ofEpochMilli(arrivalMillis(stored)))
+                : corrected;
         String site = settings.site();
         return site == null
                 ? message

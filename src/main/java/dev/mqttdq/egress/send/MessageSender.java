@@ -15,6 +15,7 @@ import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -81,9 +82,11 @@ public final class MessageSender extends Sender<Delivery> {
 
     @Override
     public boolean hasExpiredInflight() {
-        long nowMillis = context.runtime().wallClock().millis();
+        InstantSource clock = context.runtime().wallClock();
+        long nowMillis = clock.millis();
         return inflight.stream()
-                .anyMatch(delivery -> Outgoing.expiry(delivery.message.message(), settings, nowMillis) != null);
+                .map(delivery -> delivery.message.message().correctedBy(clock))
+                .anyMatch(message -> Outgoing.expiry(message, settings, nowMillis) != null);
     }
 
     @Override

@@ -322,8 +322,9 @@ public final class Dispatcher {
         if (deadLetterIfExhausted(before, "max_deliveries was lowered")) {
             return;
         }
+        long now = context.wallClock().millis();
         Optional<BridgeMessage> message =
-                stored.message().unexpired(context.wallClock().millis());
+                stored.message().correctedBy(context.wallClock()).unexpired(now);
         if (message.isEmpty()) {
             end(offset, Settlement.dropped(DropReason.EXPIRED));
             return;

@@ -1,5 +1,6 @@
 package dev.mqttdq.store.partition;
 
+import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StoredMessage;
@@ -27,7 +28,9 @@ final class LimitEnforcer {
     private final PartitionContent content;
     private final InstantSource clock;
     private QueueLimits limits;
-    private long nextTooOldAt;
+    /** The earliest arrival among the messages, or an earlier time. Its age can change with a step of the clock. */
+    private long earliestArrival;
+
     private boolean unfinished;
     /** The sizes of the messages that the eviction handler has not settled yet, by offset. */
     private final TreeMap<Long, Integer> evicting = new TreeMap<>();
@@ -49,7 +52,7 @@ final class LimitEnforcer {
 
     /** The oldest message may have changed, so the next step checks its age. */
     void recheckAge() {
-        nextTooOldAt = limits.retentionMillis() == Long.MAX_VALUE ? Long.MAX_VALUE : Long.MIN_VALUE;
+        earliestArrival = Long.MIN_VALUE;
     }
 
     /** Whether a message is too old to be dispatched or kept. */
@@ -59,12 +62,19 @@ final class LimitEnforcer {
 
     /** A message was appended or released. */
     void becameDue(long arrivedAtMillis) {
-        nextTooOldAt = Math.min(nextTooOldAt, tooOldAt(arrivedAtMillis));
+        earliestArrival = Math.min(earliestArrival, arrivedAtMillis);
     }
 
     private long tooOldAt(long arrivedAtMillis) {
-        long at = arrivedAtMillis + limits.retentionMillis();
-        return at < arrivedAtMillis ? Long.MAX_VALUE : at;
+        if (limits.retentionMillis() == Long.MAX_VALUE) {
+            return Long.MAX_VALUE;
+        }
+        if (arrivedAtMillis == Long.MIN_VALUE || arrivedAtMillis == Long.MAX_VALUE) {
+            return arrivedAtMillis;
+        }
+        long arrival = AgeClock.corrected(clock, arrivedAtMillis);
+        long at = arrival + limits.retentionMillis();
+        return at < arrival ? Long.MAX_VALUE : at;
     }
 
     @Nullable
@@ -93,10 +103,10 @@ final class LimitEnforcer {
 
     void step() {
         int left = DROPS_PER_STEP;
-        if (nextTooOldAt != Long.MAX_VALUE && clock.millis() >= nextTooOldAt) {
+        if (isTooOld(earliestArrival)) {
             left -= content.dropOldest(DropReason.TOO_OLD, left, oldest -> isTooOld(oldest.arrivedAtMillis()));
             StoredRecord oldest = content.oldest();
-            nextTooOldAt = oldest == null ? Long.MAX_VALUE : tooOldAt(oldest.arrivedAtMillis());
+            earliestArrival = oldest == null ? Long.MAX_VALUE : oldest.arrivedAtMillis();
         }
         if (isOverLimit()) {
             left -= content.dropOldest(DropReason.LIMIT, left, oldest -> isOverLimit());
@@ -114,7 +124,7 @@ final class LimitEnforcer {
         if (!canEvict()) {
             return Long.MAX_VALUE;
         }
-        return unfinished ? 0 : nanosUntil(nextTooOldAt, clock);
+        return unfinished ? 0 : nanosUntil(tooOldAt(earliestArrival), clock);
     }
 
     /** The wait for a wall clock time, capped because the clock may be stepped meanwhile; {@link Long#MAX_VALUE} stands for never. */

@@ -1,0 +1,128 @@
+package dev.mqttdq.simulation;
+
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.simulation.ModelBroker.Publication;
+import io.netty.handler.codec.mqtt.MqttProperties;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Boots a gateway without a clock battery, whose uplink is down until the end of each scenario. */
+class ClockScenariosTest {
+
+    private static final String SETTINGS = """
+            defaults = v2
+            bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", proto_ver = v5, arrival_property = true }
+            bridges.aged { remote = cloud, filter_topic = "a/#", remote_topic = "aged/${topic}", queue.max_age = 7d }
+            queues.declare.q { topic_filter = "a/#", is_lastvalue = false }
+            """;
+
+    private ScriptedSite site;
+    private Duration error = Duration.ZERO;
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        site = new ScriptedSite(directory);
+        site.systemClock = () -> now().plus(error);
+        site.uplink.setState(Link.State.REFUSING);
+    }
+
+    @AfterEach
+    void close() {
+        site.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aBacklogFromABootInThePastSurvivesABootWithTheRightTime(boolean ranBefore, boolean crash) throws IOException {
+        if (ranBefore) {
+            site.start(SETTINGS);
+            publish("a/old", 1);
+            site.stop();
+            site.run(ofDays(10));
+        }
+        error = ofDays(-400);
+        site.start(SETTINGS);
+        Instant published = publish("a/fresh", 1);
+        if (crash) {
+            site.crash();
+        } else {
+            site.stop();
+        }
+
+        error = Duration.ZERO;
+        site.start(SETTINGS);
+
+        assertOnlyFreshIsDelivered(published);
+    }
+
+    @Test
+    void aStepAfterALongPowerFailureAgesOnlyTheEarlierMessages() {
+        site.start(SETTINGS);
+        publish("a/old", 1);
+        Instant lasting = publish("a/lasting", 30);
+        site.stop();
+        site.run(ofDays(10));
+
+        error = ofDays(-10);
+        site.start(SETTINGS);
+        Instant published = publish("a/fresh", 1);
+        error = Duration.ZERO;
+        site.run();
+
+        assertThat(site.bridge("up").oldestAgeMs()).isGreaterThan(ofDays(10).toMillis());
+        assertOnlyFreshIsDelivered(published);
+        assertThat(arrivalOf("a/lasting")).isCloseTo(lasting, within(ofSeconds(1)));
+    }
+
+    private void assertOnlyFreshIsDelivered(Instant published) {
+        site.uplink.setState(Link.State.UP);
+        site.run();
+        assertThat(site.cloud.values("a/old")).isEmpty();
+        assertThat(site.cloud.values("aged/#")).containsExactly("a/fresh");
+        assertThat(arrivalOf("a/fresh")).isCloseTo(published, within(ofSeconds(30)));
+        assertThat(site.queues.operations().find("q").orElseThrow().stats().messages())
+                .isOne();
+    }
+
+    private Instant now() {
+        return site.scheduler.clock().instant();
+    }
+
+    private Instant publish(String topic, int expiryDays) {
+        Instant published = now();
+        MqttProperties properties = new MqttProperties();
+        properties.add(new MqttProperties.IntegerProperty(MqttProperties.PUBLICATION_EXPIRY_INTERVAL, (int)
+                ofDays(expiryDays).toSeconds()));
+        site.local.model.route(
+                new Publication(topic, topic.getBytes(StandardCharsets.UTF_8), 1, false, properties, null), null);
+        site.run(ofSeconds(1));
+        return published;
+    }
+
+    private Instant arrivalOf(String topic) {
+        List<Publication> delivered = site.cloud.published(topic);
+        assertThat(delivered).hasSize(1);
+        MqttProperties.UserProperties properties =
+                (MqttProperties.UserProperties) delivered.get(0).properties().getProperty(MqttProperties.USER_PROPERTY);
+        return properties.value().stream()
+                .filter(pair -> pair.key.equals(BridgeMessage.ARRIVED_AT))
+                .map(pair -> Instant.parse(pair.value))
+                .findFirst()
+                .orElseThrow();
+    }
+}
