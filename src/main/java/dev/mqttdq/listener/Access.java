@@ -137,6 +137,12 @@ final class Access {
         return rule != null && rule.allow();
     }
 
+    /** Whether a deny rule decides on this message, rather than the default. */
+    boolean deniesPublishingByRule(ClientName client, String topic) {
+        Rule rule = firstMatch(client, true, topic);
+        return rule != null && !rule.allow();
+    }
+
     /** Whether the deciding rule denies this user by name, which shows that the operator intends the refusal. */
     boolean locksOut(ClientName client, boolean publish, String filter) {
         Rule rule = firstMatch(client, publish, filter);
