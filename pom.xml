@@ -37,6 +37,7 @@
     <typesafe-config.version>1.4.10</typesafe-config.version>
     <picocli.version>4.7.7</picocli.version>
     <re2j.version>1.9</re2j.version>
+    <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <!-- test -->
     <!-- Each JVM lives for minutes, and shares two processors with others: the second compiler costs more than it saves.
          Bytecode is still verified where a test starts the service as a process. The sizes avoid full collections and recompilation. -->
@@ -172,6 +173,21 @@
       <groupId>com.google.re2j</groupId>
       <artifactId>re2j</artifactId>
       <version>${re2j.version}</version>
+    </dependency>
+    <!-- Native cryptography for TLS. NativeCrypto loads the jar that suits the processor. -->
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>${corretto-crypto.version}</version>
+      <classifier>linux-x86_64</classifier>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>${corretto-crypto.version}</version>
+      <classifier>linux-aarch_64</classifier>
+      <scope>runtime</scope>
     </dependency>
     <!-- What it excludes is gone for the discovery below too, which shares all of it. -->
     <dependency>
