@@ -24,6 +24,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CloudsIT {
 
     private static final int KILOBYTE = 1024;
+    private static final String NINE_LEVELS = "a/".repeat(8) + "a";
+    private static final String FIFTEEN_LEVELS = "a/".repeat(14) + "a";
+    private static final String SIXTEEN_LEVELS = FIFTEEN_LEVELS + "/a";
 
     @TempDir
     Path directory;
@@ -33,15 +36,17 @@ class CloudsIT {
         AWS(
                 Profile.AWS_IOT_CORE,
                 packet -> packet.qos() == 2 || isLonger(packet, 128) || isDeeper(packet, 7),
-                "a/b/c/d/e/f/g/h/i",
+                NINE_LEVELS,
+                FIFTEEN_LEVELS,
+                SIXTEEN_LEVELS,
                 "large"),
         EVENT_GRID(
                 Profile.AZURE_EVENT_GRID,
                 packet -> packet.qos() == 2
                         || (packet.retain() && isLonger(packet, 64))
-                        || isLonger(packet, 512)
-                        || isDeeper(packet, 7),
-                "a/b/c/d/e/f/g/h/i",
+                        || isLonger(packet, 1024)
+                        || isDeeper(packet, 14),
+                SIXTEEN_LEVELS,
                 "large"),
         IOT_HUB(
                 Profile.AZURE_IOT_HUB,
@@ -85,14 +90,16 @@ class CloudsIT {
             try (RemoteSide bridge = RemoteSide.started(settings.build(directory))) {
                 bridge.append(message("twice", 1, Qos.EXACTLY_ONCE, false));
                 bridge.append(message("kept", 1, Qos.AT_LEAST_ONCE, true));
-                bridge.append(message("a/b/c/d/e/f/g/h/i", 1, Qos.AT_LEAST_ONCE, false));
+                bridge.append(message(NINE_LEVELS, 1, Qos.AT_LEAST_ONCE, false));
+                bridge.append(message(FIFTEEN_LEVELS, 1, Qos.AT_LEAST_ONCE, false));
+                bridge.append(message(SIXTEEN_LEVELS, 1, Qos.AT_LEAST_ONCE, false));
                 bridge.append(message("large", 1025 * KILOBYTE, Qos.AT_LEAST_ONCE, false));
                 bridge.append(message("kept/large", 65 * KILOBYTE, Qos.AT_LEAST_ONCE, true));
                 bridge.appendEach("ordinary", 0, 19, Qos.AT_LEAST_ONCE);
                 bridge.awaitDrained();
 
                 assertThat(peer.connections()).isOne();
-                assertThat(bridge.counters().publish()).isEqualTo(24 - service.setAside.size());
+                assertThat(bridge.counters().publish()).isEqualTo(26 - service.setAside.size());
                 assertThat(bridge.deadLetters().messages())
                         .extracting(BridgeMessage::topic)
                         .containsExactlyElementsOf(service.setAside);

@@ -20,7 +20,7 @@ public enum Profile {
             ".*"),
     AZURE_EVENT_GRID(
             ".*\\.ts\\.eventgrid\\.azure\\.net",
-            new Limits(Qos.AT_LEAST_ONCE, true, true, 512 << 10, 256, 8, 1_160, 1_000, 1_000),
+            new Limits(Qos.AT_LEAST_ONCE, true, true, 1 << 20, 256, 15, 1_160, 1_000, 1_000),
             ".*"),
     AZURE_IOT_HUB(
             ".*\\.azure-devices\\.(net|cn)",
@@ -133,7 +133,7 @@ public enum Profile {
      * quota of a whole account.
      */
     public int maxRetainedRate() {
-        return this == EMQX || this == AWS_IOT_CORE ? 500 : 0;
+        return isEmqx() || this == AWS_IOT_CORE ? 500 : 0;
     }
 
     /** The minimum time between two retained messages of one topic. */

@@ -33,7 +33,7 @@ class ProfileTest {
     @Test
     void reportsSettingsThatTheProviderDoesNotSupport() {
         assertThat(warnings(
-                        "remote_topic = \"a/b/c/d/e/f/g/h/${topic}\", remote_qos = 2, remote_retain = true, keepalive_s = 2000",
+                        "remote_topic = \"a/b/c/d/e/f/g/h/i/j/k/l/m/n/o/${topic}\", remote_qos = 2, remote_retain = true, keepalive_s = 2000",
                         "profile = azure-event-grid, profile_limits.retain = false"))
                 .anyMatch(text -> text.startsWith("remotes.r.ssl.enable is false"))
                 .anyMatch(text -> text.startsWith("bridges.b.remote_qos is 2"))
