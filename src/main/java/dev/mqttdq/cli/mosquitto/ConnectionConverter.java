@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Converts one {@code connection} into a remote and its bridges. Every option that it does not use gets a comment. Single use. */
 final class ConnectionConverter {
@@ -34,6 +36,11 @@ final class ConnectionConverter {
     private final List<TopicRule> rules = new ArrayList<>();
     private final boolean bidirectional;
     private final Set<String> used = new HashSet<>(Set.of("topic", "local_username", "local_password"));
+
+    /** Null unless this connection's {@code notification_topic} is imported. */
+    private @Nullable Notification notification;
+
+    private record Notification(Directive option, HoconSection section, boolean localOnly) {}
 
     ConnectionConverter(Section connection, Section global, String name) {
         this.global = global;
@@ -70,12 +77,10 @@ final class ConnectionConverter {
                     notify.put("state_topic", option.value());
                     notify.put("state_remote", name);
                     notify.comment("A JSON status is published on mqtt-dq/<node name> too.");
-                    if (use("notifications_local_only")
+                    boolean localOnly = use("notifications_local_only")
                             .filter(Directive::isTrue)
-                            .isEmpty()) {
-                        notify.comment(option.describe(
-                                "only published locally; for a remote without clientid, add its name to notify.at"));
-                    }
+                            .isPresent();
+                    notification = new Notification(option, notify, localOnly);
                     return notify;
                 });
     }
@@ -98,13 +103,15 @@ final class ConnectionConverter {
         }
         List<HoconSection> sections = new ArrayList<>(List.of(remote));
         Map<Boolean, Integer> counts = new HashMap<>();
+        Map<HoconSection, List<TopicRule>> bridges = new LinkedHashMap<>();
         rules.stream()
                 .collect(Collectors.groupingBy(TopicRule::mapping, LinkedHashMap::new, Collectors.toList()))
                 .forEach((mapping, group) -> {
                     int number = counts.merge(mapping.outgoing(), 1, Integer::sum);
-                    sections.add(bridge(
-                            (mapping.outgoing() ? "-out" : "-in") + (number == 1 ? "" : "-" + number), mapping, group));
+                    String suffix = (mapping.outgoing() ? "-out" : "-in") + (number == 1 ? "" : "-" + number);
+                    bridges.put(bridge(suffix, mapping, group), group);
                 });
+        sections.addAll(bridges.keySet());
         boolean exactId = convertClientId(counts.getOrDefault(false, 0));
         if (exactId) {
             // The one connection has only the remote's settings.
@@ -120,13 +127,66 @@ final class ConnectionConverter {
                     The remote sends outgoing messages on bidirectional topics back, which doubles their traffic. Setting
                     clientid avoids that, if its limits are acceptable.""");
         }
-        if (!exactId && counts.getOrDefault(true, 0) > 1) {
+        boolean shared = !exactId && counts.getOrDefault(true, 0) > 1;
+        if (shared) {
             remote.put("connections", 1);
+        }
+        bridges.forEach((bridge, group) -> convertRemoteSession(bridge, group, exactId || shared));
+        if (notification != null) {
+            placeNotification(notification, bridges, exactId);
         }
         connection.options().stream()
                 .filter(option -> !used.contains(option.key()))
                 .forEach(option -> remote.comment(option.describe(difference(option.key()))));
         return sections;
+    }
+
+    /** mosquitto resumes its session at the remote by default, which keeps QoS 2 free of duplicates. */
+    private void convertRemoteSession(HoconSection bridge, List<TopicRule> group, boolean sharedConnection) {
+        if (group.stream().noneMatch(rule -> rule.outgoing() && rule.qos() == 2)
+                || connection.last("cleansession").filter(Directive::isTrue).isPresent()) {
+            return;
+        }
+        if (sharedConnection || bridge.has("proto_ver", "v3")) {
+            bridge.comment("""
+                    WARNING: unlike with mosquitto, a disconnect duplicates the QoS 2 messages in flight. remote_session = persistent
+                    avoids that, but is not available with the remote's clientid or connections, or with MQTT 3.1.""");
+        } else {
+            bridge.put("remote_session", "persistent");
+            bridge.comment("""
+                    remote_session = persistent avoids QoS 2 duplicates. Allow $mqtt-dq/session/+ in the remote's ACL.
+                    WARNING: remove it if the remote is EMQX 6.2 or later, which discards resent QoS 2 messages.""");
+        }
+    }
+
+    /** A bridge can forward the 1 but never the 0, so the remote would show a dead site as connected. */
+    private void placeNotification(Notification state, Map<HoconSection, List<TopicRule>> bridges, boolean exactId) {
+        String topic = state.option.value();
+        Predicate<TopicRule> matches = rule -> new TopicFilter(rule.filter()).matches(topic);
+        boolean forwarded = rules.stream().filter(TopicRule::outgoing).anyMatch(matches);
+        if (!forwarded) {
+            if (!state.localOnly) {
+                state.section.comment(state.option.describe(
+                        "only published locally; for a remote without clientid, add its name to notify.at"));
+            }
+            return;
+        }
+        boolean atRemote = !state.localOnly && !exactId;
+        bridges.forEach((bridge, group) -> {
+            if (group.stream().filter(rule -> rule.outgoing() || atRemote).anyMatch(matches)) {
+                bridge.put("exclude_topic", List.of(topic));
+            }
+        });
+        if (atRemote) {
+            state.section.put("at", List.of("local", name));
+            state.section.comment(
+                    state.option.describe(
+                            "not bridged, but published at the remote with a will; allow the client IDs of status messages there"));
+        } else {
+            state.section.comment(
+                    state.option.describe(
+                            "WARNING: only published locally, and not bridged, because the remote would keep the 1 of a dead site"));
+        }
     }
 
     /** Returns whether the ID is kept exactly, which needs a single connection to a single address. */

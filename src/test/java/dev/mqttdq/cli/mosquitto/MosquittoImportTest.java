@@ -62,6 +62,7 @@ class MosquittoImportTest {
                 "cleansession true",
                 "bridge_outgoing_retain false",
                 "notification_topic up",
+                "notification_topic c/state",
                 "address one.example two.example");
         Random random = new Random(1);
         for (int i = 0; i < 100; i++) {
@@ -70,6 +71,33 @@ class MosquittoImportTest {
                             .collect(Collectors.joining(";"))))
                     .isNotNull();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            topic a/# out 2                                 | PERSISTENT | false
+            topic a/# out 1                                 | CLEAN      | false
+            topic a/# out 2;cleansession true               | CLEAN      | false
+            topic a/# out 2;remote_clientid depot           | CLEAN      | true
+            topic a/# out 2;bridge_protocol_version mqttv31 | CLEAN      | true
+            topic a/# out 2;topic # out 1 b/ c/             | CLEAN      | true
+            """)
+    void keepsTheRemoteSessionForQos2OrSaysWhyNot(String options, BridgeSettings.RemoteSession session, boolean warns)
+            throws IOException {
+        assertThat(load(BRIDGE + options).bridges().get("hq-out").remoteSession())
+                .isEqualTo(session);
+        assertThat(convert(BRIDGE + options).contains("a disconnect duplicates"))
+                .isEqualTo(warns);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', true", "remote_clientid depot, false", "notifications_local_only true, false"})
+    void doesNotBridgeTheNotificationTopic(String option, boolean publishedAtRemote) throws IOException {
+        Configuration imported = load(BRIDGE + "topic site/# out 1;notification_topic site/state;" + option);
+
+        assertThat(imported.bridges().get("hq-out").excluded().matches("site/state"))
+                .isTrue();
+        assertThat(imported.notifying().at().contains("hq")).isEqualTo(publishedAtRemote);
     }
 
     private BrokerSettings remote(String options) throws IOException {
