@@ -14,7 +14,7 @@ import {SendTest} from './trial.js';
 import {Trouble} from './troubles.js';
 
 export function BridgePage({name, bridge, active, track, act}) {
-  const settings = useSettings(name);
+  const settings = useSettings(name, active);
   if (!bridge) {
     return html`
       <${Crumbs} name=${name} />
@@ -42,16 +42,16 @@ export function BridgePage({name, bridge, active, track, act}) {
     ${settings && html`<${Settings} settings=${settings} />`}`;
 }
 
-function useSettings(name) {
+function useSettings(name, active) {
   const [settings, setSettings] = useState(null);
+  useEffect(() => setSettings(null), [name]);
   useEffect(() => {
     let current = true;
-    setSettings(null);
     api.settings(name).then(found => current && setSettings(found), () => current && setSettings(null));
     return () => {
       current = false;
     };
-  }, [name]);
+  }, [name, active]);
   return settings;
 }
 

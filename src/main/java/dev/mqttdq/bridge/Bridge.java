@@ -33,6 +33,7 @@ import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessages;
@@ -171,6 +172,10 @@ final class Bridge implements Running {
                         context.sources(),
                         context.network().random())
                 : null;
+        List<PartitionQueue> receiving = partitions.present();
+        ingress.observeFull(() -> receiving.stream()
+                .anyMatch(partition ->
+                        PartitionSettings.FULL.equals(partition.snapshot().problem())));
         reconfigureIngress(settings);
     }
 

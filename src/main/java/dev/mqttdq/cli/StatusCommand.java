@@ -137,7 +137,7 @@ final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    /** The status ok has no reason, but it may have advice and warnings. */
+    /** The status ok has no reason, but it may have advice and warnings. A loss at the source needs its remedy. */
     private void printNotes(BridgeSummary bridge) {
         if (bridge.status().equals("ok")) {
             Stream.concat(
@@ -145,6 +145,9 @@ final class StatusCommand implements Callable<Integer> {
                             bridge.warnings().stream().map(BridgeSummary.Warning::message))
                     .forEach(note -> terminal.out().println("Note on " + bridge.name() + ": " + note));
         }
+        bridge.warnings().stream()
+                .filter(BridgeSummary.Warning::lost)
+                .forEach(warning -> terminal.out().println("Note on " + bridge.name() + ": " + warning.advice()));
     }
 
     private static List<String> row(BridgeSummary bridge) {

@@ -10,6 +10,7 @@ import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.store.StorageException;
 import java.time.Duration;
@@ -40,6 +41,9 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     /** The arrival time of each incomplete batch, oldest first. */
     private final Map<BatchResult, Long> pending = Collections.synchronizedMap(new LinkedHashMap<>());
 
+    /** Whether messages waited for room in the queue at the last check. */
+    private volatile boolean blocking;
+
     /** Guarded by this, like the following fields. */
     private boolean started;
 
@@ -63,6 +67,11 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     @Override
     public boolean takes(String topic) {
         return subscription.wanted().takes(topic);
+    }
+
+    @Override
+    public boolean blocks(TopicFilters filters) {
+        return blocking && subscription.wanted().filter().overlaps(filters);
     }
 
     @Override
@@ -201,7 +210,10 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     private void scheduleCheck() {
         loop.schedule(CHECK_INTERVAL, () -> {
             List.copyOf(pending.values()).stream().findFirst().ifPresent(this::warnIfSlow);
+            blocking = !pending.isEmpty() && isFull();
             if (isRunning()) {
+                monitor.publishersBlockedBy(sources.blocking(
+                        subscription.bridge(), subscription.wanted().filter()));
                 scheduleCheck();
             }
         });

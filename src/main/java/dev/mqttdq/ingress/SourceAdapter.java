@@ -32,6 +32,7 @@ public abstract class SourceAdapter extends MessageProducerSupport {
 
     private final RepeatedWarning slowStorage;
     private volatile Duration enqueueTimeout = Duration.ofSeconds(5);
+    private volatile BooleanSupplier full = () -> false;
 
     SourceAdapter(
             LocalSubscription subscription,
@@ -87,14 +88,25 @@ public abstract class SourceAdapter extends MessageProducerSupport {
         window.setInterval(interval);
     }
 
+    /** @param full whether a partition makes messages wait because it is at its size limit; must not block */
+    public void observeFull(BooleanSupplier full) {
+        this.full = full;
+    }
+
+    boolean isFull() {
+        return full.getAsBoolean();
+    }
+
     void warnIfSlow(long sinceNanos) {
         Duration waited = Duration.ofNanos(loop.nanoTime() - sinceNanos);
         if (waited.compareTo(enqueueTimeout) >= 0) {
+            String awaited = isFull() ? "room in the queue, which is full and has queue.when_full = wait" : "the disk";
             slowStorage.warn(suppressed -> log.warn(
-                    "mqtt_dq_enqueue_timeout: bridge={} a message has waited {} ms for the disk; it is not lost and is"
+                    "mqtt_dq_enqueue_timeout: bridge={} a message has waited {} ms for {}; it is not lost and is"
                             + " acknowledged when it is stored",
                     subscription.bridge(),
-                    waited.toMillis()));
+                    waited.toMillis(),
+                    awaited));
         }
     }
 }

@@ -5,6 +5,7 @@ import dev.mqttdq.listener.publish.Publication;
 import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.PublishRefusal;
+import dev.mqttdq.listener.transport.MessageRate;
 import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.listener.transport.PublishHeader;
 import dev.mqttdq.message.Qos;
@@ -38,7 +39,7 @@ final class ClientPublishes implements PacketFramer.Gate {
     private static final int MAX_SHOWN_TOPIC = 128;
 
     /** A bridge of mosquitto reports its state below this topic at each connect, and so could never stay connected. */
-    private static final String BRIDGE_STATE = "$SYS/broker/connection/";
+    static final String BRIDGE_STATE = "$SYS/broker/connection/";
 
     /** @param ignored whether it is acknowledged although it was denied */
     private record Unacknowledged(int packetId, Qos qos, String topic, Publication publication, boolean ignored) {
@@ -55,6 +56,8 @@ final class ClientPublishes implements PacketFramer.Gate {
     private final boolean mqtt5;
     private final Duration pingInterval;
     private final Deque<Unacknowledged> unacknowledged = new ArrayDeque<>(1);
+
+    private final MessageRate refused = new MessageRate();
 
     /** For the packet that is being read. */
     private PublishBudget.@Nullable Reservation reserved;
@@ -154,6 +157,11 @@ final class ClientPublishes implements PacketFramer.Gate {
         }
     }
 
+    /** The messages of this connection that were not stored. */
+    MessageRate refused() {
+        return refused;
+    }
+
     boolean isPaused() {
         return framer.isPaused();
     }
@@ -182,14 +190,13 @@ final class ClientPublishes implements PacketFramer.Gate {
             return;
         }
         boolean ignored = !mqtt5 && topic.startsWith(BRIDGE_STATE) && !session.isAllowed(topic);
-        boolean qos2 = publish.qos() == Qos.EXACTLY_ONCE;
-        Publication publication = qos2 ? session.repeats().original(publish) : null;
+        Publication publication = needsAck ? session.repeats().original(publish) : null;
         if (publication != null) {
             memory.release();
         } else {
             // MQTT 3 can only refuse a message by closing the connection (MQTT 3.1.1 section 3.3.5).
             publication = session.publish(publish, memory, !mqtt5 && needsAck && !ignored);
-            if (qos2) {
+            if (needsAck) {
                 session.repeats().add(publish, publication);
             }
         }

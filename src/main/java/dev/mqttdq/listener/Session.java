@@ -7,7 +7,7 @@ import dev.mqttdq.listener.publish.Publication;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.PublishQueue;
 import dev.mqttdq.listener.publish.PublishRefusal;
-import dev.mqttdq.listener.publish.Qos2Repeats;
+import dev.mqttdq.listener.publish.RepeatedPublishes;
 import dev.mqttdq.listener.publish.StallTimer;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.InboundPublish;
@@ -35,7 +35,7 @@ final class Session implements PublishQueue.Owner {
     private final PacketIds packetIds;
     private final StallTimer stalls;
     private final PublishQueue publishes;
-    private final Qos2Repeats repeats;
+    private final RepeatedPublishes repeats;
     private @Nullable ClientHandler connection;
     private Map<String, Options> subscriptions = Map.of();
     private Map<String, Integer> unacknowledged = Map.of();
@@ -67,7 +67,7 @@ final class Session implements PublishQueue.Owner {
                 this,
                 Destination.ofUsername(name.username()),
                 context.limits().stalled());
-        repeats = new Qos2Repeats(context.limits().window());
+        repeats = new RepeatedPublishes(context.limits().window());
     }
 
     ClientName name() {
@@ -100,7 +100,7 @@ final class Session implements PublishQueue.Owner {
         return publishes;
     }
 
-    Qos2Repeats repeats() {
+    RepeatedPublishes repeats() {
         return repeats;
     }
 
@@ -279,6 +279,7 @@ final class Session implements PublishQueue.Owner {
 
     @Override
     public void progressed() {
+        repeats.forgetStored();
         ifConnected(client -> client.publishes().acknowledge());
     }
 
@@ -295,11 +296,24 @@ final class Session implements PublishQueue.Owner {
 
     @Override
     public void notStored(String topic, PublishRefusal refusal, boolean closes) {
-        boolean lockedOut =
-                refusal.equals(PublishRefusal.DENIED) && context.access().get().locksOut(name, true, topic);
-        context.clients()
-                .refusedPublish(name.toString(), topic, lockedOut ? PublishRefusal.LOCKED_OUT : refusal, closes);
+        PublishRefusal exact = refusal.equals(PublishRefusal.DENIED) ? denial(topic, closes) : refusal;
+        context.clients().refusedPublish(name.toString(), name.username(), topic, exact, closes);
+        ifConnected(client -> client.publishes().refused().count(context.loop().nanoTime()));
         refused(topic, refusal.reason());
+    }
+
+    /** A deny rule for a topic does not ask for a client that is stuck reconnecting. */
+    private PublishRefusal denial(String topic, boolean closes) {
+        Access access = context.access().get();
+        if (access.locksOut(name, true, topic)) {
+            return PublishRefusal.LOCKED_OUT;
+        }
+        if (closes) {
+            return PublishRefusal.DENIED;
+        }
+        return access.deniesPublishingByRule(name, topic) || topic.startsWith(ClientPublishes.BRIDGE_STATE)
+                ? PublishRefusal.DENY_RULE
+                : PublishRefusal.NO_RULE;
     }
 
     @Override
@@ -315,5 +329,6 @@ final class Session implements PublishQueue.Owner {
                 topic == null ? null : Printable.of(topic),
                 reason);
         context.reports().remember(lastRefusal);
+        context.clients().recentRefusals().add(lastRefusal);
     }
 }

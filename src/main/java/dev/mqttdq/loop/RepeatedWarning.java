@@ -1,5 +1,6 @@
 package dev.mqttdq.loop;
 
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -9,34 +10,53 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs a warning that may occur with every message at most once in five seconds. Suppressed repetitions are reported within a minute,
- * even if no further one occurs. Thread-safe.
+ * Logs a warning that may occur with every message: at its start, and then as a summary at intervals that grow from five
+ * seconds to an hour. After five minutes without a repetition, the fault has ended, and the rest is logged. Thread-safe.
  */
 public final class RepeatedWarning {
 
     /** The name of the threads that log suppressed repetitions. */
     static final String LATE_THREAD = "late-warning";
 
-    private static final long INTERVAL = Duration.ofSeconds(5).toNanos();
+    private static final long FIRST_INTERVAL = Duration.ofSeconds(5).toNanos();
+    private static final long MAX_INTERVAL = Duration.ofHours(1).toNanos();
+    private static final int GROWTH = 4;
+    private static final long QUIET = Duration.ofMinutes(5).toNanos();
+    private static final Runnable NOTHING = () -> {};
     private static final Executor A_MINUTE_LATER =
             CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES, task -> new Thread(task, LATE_THREAD).start());
 
     private final LongSupplier nanoTime;
     private final Executor later;
-    private long last;
-    private boolean said;
-    private long unsaid;
+    private final LongConsumer ended;
+
+    /** The time from the last line to the next; 0 if no fault lasts. */
+    private long interval;
+
+    private long loggedAt;
+    private long occurredAt;
+    private long total;
+    private long unlogged;
+
     /** The most recent suppressed line. */
     private @Nullable LongConsumer kept;
 
+    private boolean polling;
+
     /** @param nanoTime a monotonic clock */
     public RepeatedWarning(LongSupplier nanoTime) {
-        this(nanoTime, A_MINUTE_LATER);
+        this(nanoTime, total -> {});
+    }
+
+    /** @param ended logs the end of the fault, with its total number of events */
+    public RepeatedWarning(LongSupplier nanoTime, LongConsumer ended) {
+        this(nanoTime, ended, A_MINUTE_LATER);
     }
 
     /** @param later runs a task after a minute */
-    RepeatedWarning(LongSupplier nanoTime, Executor later) {
+    RepeatedWarning(LongSupplier nanoTime, LongConsumer ended, Executor later) {
         this.nanoTime = nanoTime;
+        this.ended = ended;
         this.later = later;
     }
 
@@ -47,33 +67,91 @@ public final class RepeatedWarning {
 
     /** Like {@link #warn(LongConsumer)} for several events. The line gets the total since it was last logged. */
     public void warn(long times, LongConsumer line) {
-        boolean first;
+        Runnable end;
+        Runnable due;
         synchronized (this) {
-            first = kept == null;
+            long now = nanoTime.getAsLong();
+            end = endIfQuiet(now);
             kept = line;
-            unsaid += times;
+            unlogged += times;
+            total += times;
+            occurredAt = now;
+            due = takeIfDue(now);
+            if (!polling) {
+                polling = true;
+                pollLater();
+            }
         }
-        if (!sayIfDue() && first) {
-            later.execute(this::sayIfDue);
-        }
+        // Outside the lock, because a line may need its owner's.
+        end.run();
+        due.run();
     }
 
-    private boolean sayIfDue() {
-        LongConsumer line;
-        long times;
-        synchronized (this) {
-            line = kept;
-            if (line == null || said && nanoTime.getAsLong() - last < INTERVAL) {
-                return false;
+    /** Whether a fault has ended, and all its lines are logged. */
+    public synchronized boolean hasEnded() {
+        return kept == null && isQuiet(nanoTime.getAsLong());
+    }
+
+    /** The timer must not keep a discarded owner in memory. */
+    private void pollLater() {
+        WeakReference<RepeatedWarning> reference = new WeakReference<>(this);
+        later.execute(() -> {
+            RepeatedWarning warning = reference.get();
+            if (warning != null) {
+                warning.poll();
             }
-            times = unsaid;
-            kept = null;
-            unsaid = 0;
-            said = true;
-            last = nanoTime.getAsLong();
+        });
+    }
+
+    private void poll() {
+        Runnable end;
+        Runnable due;
+        synchronized (this) {
+            long now = nanoTime.getAsLong();
+            end = endIfQuiet(now);
+            due = takeIfDue(now);
+            polling = interval != 0;
+            if (polling) {
+                pollLater();
+            }
         }
-        line.accept(times);
-        return true;
+        end.run();
+        due.run();
+    }
+
+    private Runnable takeIfDue(long now) {
+        if (kept == null || (interval != 0 && now - loggedAt < interval)) {
+            return NOTHING;
+        }
+        interval = interval == 0 ? FIRST_INTERVAL : Math.min(interval * GROWTH, MAX_INTERVAL);
+        loggedAt = now;
+        return takeKept();
+    }
+
+    private boolean isQuiet(long now) {
+        return now - occurredAt >= QUIET;
+    }
+
+    private Runnable endIfQuiet(long now) {
+        if (interval == 0 || !isQuiet(now)) {
+            return NOTHING;
+        }
+        Runnable rest = takeKept();
+        long events = total;
+        interval = 0;
+        total = 0;
+        return () -> {
+            rest.run();
+            ended.accept(events);
+        };
+    }
+
+    private Runnable takeKept() {
+        LongConsumer line = kept;
+        long times = unlogged;
+        kept = null;
+        unlogged = 0;
+        return line == null ? NOTHING : () -> line.accept(times);
     }
 
     /** The suffix of a log line for this many suppressed repetitions; empty for none. */

@@ -37,6 +37,8 @@ public record ConnectionOptions(
         PRIMARY_ONLY,
         /** Share one connection with the other publishers that use this client ID and feature. */
         SHARE_CLIENT_ID,
+        /** The broker should have a stored session, and gets time to load it before its CONNACK. */
+        EXPECTS_SESSION,
         /** Discard any existing session although the new one is persistent; MQTT 5 only. */
         CLEAN_START
     }

@@ -41,6 +41,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     final QueueCounters counters = new QueueCounters();
     final Dispatcher.Counters dispatched = new Dispatcher.Counters();
+    private final LimitDrops limitDrops = new LimitDrops(counters);
     private final QueueContext context;
     private volatile QueueDefinition definition;
     private volatile CommonQueueSettings environment;
@@ -248,8 +249,19 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                 session.notices());
     }
 
-    /** The most serious problem. */
+    /** Any message loss, and then the most serious other problem. */
     private @Nullable String problem(PartitionSnapshot stored, IngressState session, int silent) {
+        String dropping =
+                limitDrops.problem(definition.settings(), context.nanoTime().getAsLong());
+        String loss = dropping == null ? session.loss() : dropping;
+        String other = mostSeriousProblem(stored, session, silent);
+        if (loss == null || loss.equals(other)) {
+            return other;
+        }
+        return other == null ? loss : loss + "; " + other;
+    }
+
+    private @Nullable String mostSeriousProblem(PartitionSnapshot stored, IngressState session, int silent) {
         return Stream.of(
                         isOwned()
                                 ? null

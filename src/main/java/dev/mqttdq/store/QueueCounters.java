@@ -5,7 +5,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 
 /**
  * The message counts of one bridge or message queue since the process started. They outlive a rebuild of the
@@ -17,6 +16,8 @@ public final class QueueCounters {
     private final LongAdder dequeue = new LongAdder();
     private final LongAdder publish = new LongAdder();
     private final Map<DropReason, LongAdder> drop = new ConcurrentHashMap<>();
+
+    private final Map<DropReason, Long> inherited = new ConcurrentHashMap<>();
 
     /** Queued messages that were counted before their partitions closed, and that no partition has found again yet. */
     private final AtomicLong toFindAgain = new AtomicLong();
@@ -43,6 +44,11 @@ public final class QueueCounters {
 
     public long drop(DropReason reason) {
         return adder(reason).sum();
+    }
+
+    /** The part of {@link #drop(DropReason)} that other owners counted. */
+    public long inherited(DropReason reason) {
+        return inherited.getOrDefault(reason, 0L);
     }
 
     /** Adds messages that are now on disk. */
@@ -82,7 +88,11 @@ public final class QueueCounters {
     /** Continues from the settlements that another owner counted, with no message queued. No partition may be open. */
     public void restart(long published, ToLongFunction<DropReason> dropped) {
         set(publish, published);
-        Stream.of(DropReason.values()).forEach(reason -> set(adder(reason), dropped.applyAsLong(reason)));
+        for (DropReason reason : DropReason.values()) {
+            long total = dropped.applyAsLong(reason);
+            inherited.merge(reason, total - drop(reason), Long::sum);
+            set(adder(reason), total);
+        }
         set(dequeue, published + drop());
         set(enqueue, dequeue());
     }

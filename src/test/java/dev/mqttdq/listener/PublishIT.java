@@ -84,6 +84,47 @@ class PublishIT {
     }
 
     @Test
+    void aQos1RepeatJoinsItsUnstoredOriginalAlsoOnANewConnection() {
+        CompletableFuture<BitSet> write = a.stall();
+        client.publish("a/1", "same", 1, 7);
+        client.send(WireClient.publishPacket("a/1", "same", 1, 7, true));
+        client.ping();
+        try (WireClient again = WireClient.mqtt5(fixture.port(), "device")) {
+            again.send(WireClient.publishPacket("a/1", "same", 1, 7, true));
+            again.send(WireClient.publishPacket("a/1", "same", 1, 7, false));
+            again.send(WireClient.publishPacket("a/1", "other", 1, 7, true));
+            again.ping();
+
+            write.complete(new BitSet());
+
+            for (int packet = 0; packet < 3; packet++) {
+                assertThat(again.nextReply(PUBACK, 7)).isZero();
+            }
+        }
+        assertThat(a.texts()).containsExactly("same", "same", "other");
+    }
+
+    @Test
+    void aDenialIsAWarningUnlessADenyRuleAsksForIt() {
+        client.publish("a/secret/1", "intended", 0, 0);
+        client.ping();
+        assertThat(fixture.routing.sources().problems().recent(System.nanoTime()))
+                .isEmpty();
+        assertThat(fixture.count("unintended_refusals")).isZero();
+
+        client.publish("$typo", "matches no rule", 0, 0);
+        client.ping();
+
+        assertThat(fixture.routing.sources().problems().recent(System.nanoTime()))
+                .singleElement()
+                .satisfies(warning -> {
+                    assertThat(warning.message()).contains("$typo", "device", "listener.rules");
+                    assertThat(warning.lost() && warning.degraded()).isTrue();
+                });
+        assertThat(fixture.count("unintended_refusals")).isOne();
+    }
+
+    @Test
     void aFailedWriteDisconnectsAndNothingOvertakesItsRepeat() {
         CompletableFuture<BitSet> write = a.stall();
         client.publish("a/1", "first", 1, 1);

@@ -38,6 +38,11 @@ final class EmqxPolicy implements BrokerPolicy {
     /** How long a session is busy and silent after its CONNACK; over 30 s with 900,000 queued messages. */
     Duration resumeTime = Duration.ZERO;
 
+    /** How long a stored session is loaded before its CONNACK; 15 s or more with 250,000 messages on another node. */
+    Duration loadTime = Duration.ZERO;
+
+    Duration counterInterval = Duration.ofMinutes(1);
+
     boolean disconnectsOnDenial;
 
     /** The topics and filters that the ACL denies. */
@@ -73,7 +78,7 @@ final class EmqxPolicy implements BrokerPolicy {
     }
 
     private void scheduleCounter() {
-        scheduler.after(Duration.ofMinutes(1), () -> {
+        scheduler.after(counterInterval, () -> {
             broker.route(Publication.of(counterTopic("emqx@127.0.0.1"), Long.toString(dropped), 0, false), null);
             scheduleCounter();
         });
@@ -97,8 +102,9 @@ final class EmqxPolicy implements BrokerPolicy {
 
     @Override
     public void resumed(Session session, Link.Connection transport) {
-        transport.stall(resumeTime);
-        busyUntilNanos.put(session.clientId, scheduler.nanoTime() + resumeTime.toNanos());
+        Duration busy = loadTime.plus(resumeTime);
+        transport.stall(busy);
+        busyUntilNanos.put(session.clientId, scheduler.nanoTime() + busy.toNanos());
     }
 
     @Override
@@ -106,6 +112,9 @@ final class EmqxPolicy implements BrokerPolicy {
         Long busyUntil = busyUntilNanos.remove(connection.clientId);
         if (busyUntil != null && busyUntil - scheduler.nanoTime() > TAKEOVER_TIMEOUT.toNanos()) {
             broker.discard(broker.sessions.get(connection.clientId));
+        }
+        if (!loadTime.isZero() && broker.sessions.containsKey(connection.clientId)) {
+            connection.transport.stall(loadTime);
         }
         return Verdict.ACCEPT;
     }

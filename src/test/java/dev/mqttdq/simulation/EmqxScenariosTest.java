@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.manual.ManualPage;
 import dev.mqttdq.simulation.ModelBroker.Publication;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -181,6 +183,13 @@ class EmqxScenariosTest {
     }
 
     @Test
+    void theCloudProfileHasTheSameRetainedRate() {
+        assertThat(Profile.EMQX_CLOUD.maxRetainedRate())
+                .isEqualTo(Profile.EMQX.maxRetainedRate())
+                .isPositive();
+    }
+
+    @Test
     void theProfileRefusesAPersistentSessionWithQos2() {
         assertThatThrownBy(() -> site.begin(UP
                         + "remotes.cloud.profile = emqx, bridges.up { remote_session = persistent, remote_qos = 2 }"))
@@ -265,6 +274,84 @@ class EmqxScenariosTest {
 
         assertThat(delivered()).isEqualTo(900);
         assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void waitsForTheConnackOfALargeSession() {
+        site.start(UP);
+        site.stop();
+        publish(900, 1, false);
+        local.loadTime = Duration.ofSeconds(70);
+
+        site.begin(UP);
+        site.run(Duration.ofSeconds(40));
+        assertThat(warnings()).containsExactly("session_resuming");
+        assertThat(site.bridge("up").advice()).startsWith("Do not restart");
+        local.loadTime = Duration.ZERO;
+        site.run();
+
+        assertThat(delivered()).isEqualTo(900);
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void aLostSessionIsNoLossForAQueueOfTheBroker() {
+        local.queuesEnabled = true;
+        site.start(UP + "bridges.up.filter_topic = \"$queue/q/a/#\"");
+
+        local.restart();
+        site.run();
+
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
+        assertThat(site.bridge("up").sourceReport().sessionsLost()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "local.profile = emqx"})
+    void theCounterDisplacesNoMessageDuringDowntime(String setting) throws IOException {
+        local.counterInterval = Duration.ofSeconds(1);
+        site.start(UP + setting);
+        site.crash();
+        publish(100, 1, false);
+        site.run(Duration.ofHours(1));
+
+        site.start(UP + setting);
+
+        assertThat(delivered()).isEqualTo(100);
+        assertThat(warnings()).isEmpty();
+        site.stop();
+        assertThat(site.local.clientIds()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "local.watch_drops = false"})
+    void removesTheCounterFromTheSessionOfAnEarlierRelease(String setting) {
+        site.start(UP + setting);
+        site.stop();
+        ModelBroker.Session session =
+                site.local.model.sessions.values().iterator().next();
+        session.subscriptions.put(EmqxPolicy.counterTopic("+"), session.subscriptions.get("a/#"));
+
+        site.start(UP + setting);
+
+        assertThat(site.local.filtersOf(session.clientId)).containsExactly("a/#");
+    }
+
+    @Test
+    void theCounterNeverDestroysASessionThatTheBrokerNamesAfterTheUser() {
+        site.local.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                connection.clientId = "user";
+                return Verdict.ACCEPT;
+            }
+        });
+        site.start(UP);
+        trickle(600, Duration.ofSeconds(1), false);
+
+        assertThat(site.cloud.published("a/#")).hasSizeGreaterThanOrEqualTo(600);
+        assertThat(site.bridge("up").sourceReport().sessionsLost()).isZero();
+        assertThat(warnings()).containsExactly("loss_unobservable");
     }
 
     @Test

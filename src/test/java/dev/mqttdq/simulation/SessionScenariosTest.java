@@ -107,7 +107,8 @@ class SessionScenariosTest {
 
         loseTheSessionAndTheNextConnack();
         site.uplink.setState(Link.State.UP);
-        site.run();
+        // The CONNACK of a stored session may take twice the keep-alive.
+        site.run(Duration.ofMinutes(3));
 
         assertReceives();
     }

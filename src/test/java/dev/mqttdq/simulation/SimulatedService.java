@@ -131,6 +131,7 @@ final class SimulatedService implements ActiveConfiguration {
     final SimulatedOwnership ownership;
     private final World world;
     private final Host host;
+    private final LossReports lossReports;
     private final IntegrationFlowContext flows;
     private final List<ConfigurationListener> listeners = new ArrayList<>();
     private Configuration configuration;
@@ -145,6 +146,7 @@ final class SimulatedService implements ActiveConfiguration {
         this.world = world;
         this.host = host;
         this.flows = flows;
+        lossReports = new LossReports(world);
         configuration = world.scenario.configuration(host.name);
         world.ledger.retryLimits.configured(configuration);
         ownership = new SimulatedOwnership(world.scheduler, world.random);
@@ -325,6 +327,7 @@ final class SimulatedService implements ActiveConfiguration {
     }
 
     private Status status(BridgeSnapshot bridge) {
+        lossReports.check(unit(bridge.name()), bridge);
         BridgeSettings settings = configuration.bridges().get(bridge.name());
         return new Status(
                 unit(bridge.name()),

@@ -13,6 +13,7 @@ final class Trace {
     private final Deque<String> events = new ArrayDeque<>();
     private final Deque<String> faults = new ArrayDeque<>();
     private long hash;
+    private int logLines;
 
     Trace(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -31,6 +32,7 @@ final class Trace {
 
     /** Not hashed, because log lines contain the path of the temporary directory. */
     void log(String line) {
+        logLines++;
         append(events, MAX_EVENTS, "log: " + line);
     }
 
@@ -39,6 +41,10 @@ final class Trace {
             lines.remove();
         }
         lines.add(scheduler.nanoTime() / 1_000_000 + " ms  " + line);
+    }
+
+    int logLines() {
+        return logLines;
     }
 
     long hash() {

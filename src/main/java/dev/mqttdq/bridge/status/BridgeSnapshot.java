@@ -241,7 +241,7 @@ public record BridgeSnapshot(
         return StatusRules.status(this);
     }
 
-    /** Why it is not ok, in a sentence; null when it is. */
+    /** Why it is not ok; null when it is. The first sentence names any message loss. */
     @JsonProperty
     public @Nullable String statusReason() {
         return StatusRules.reason(this);
@@ -304,14 +304,15 @@ public record BridgeSnapshot(
     /**
      * Messages that are lost.
      *
-     * @param reason The most frequent drop reason
+     * @param reason The most frequent recent drop reason; one that makes dead letters only if there is no other
      * @param perMinute Average since the loss began
      */
     @JsonNaming(SnakeCaseStrategy.class)
     public record Losing(String reason, double perMinute) {
 
         Losing plus(Losing other) {
-            return new Losing(reason, perMinute + other.perMinute);
+            boolean otherIsWorse = Losses.makesDeadLetters(reason) && !Losses.makesDeadLetters(other.reason);
+            return new Losing(otherIsWorse ? other.reason : reason, perMinute + other.perMinute);
         }
     }
 

@@ -4,8 +4,14 @@ import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,16 +33,34 @@ public final class Losses {
             DropReason.OFFLINE,
             DropReason.TOPIC_INTERVAL);
 
+    private static final Set<String> DEAD_LETTER_REASONS = Stream.of(
+                    DropReason.HUNG_UP,
+                    DropReason.RETRIES_EXHAUSTED,
+                    DropReason.INVALID_TOPIC,
+                    DropReason.INVALID_BATCH,
+                    DropReason.PACKET_TOO_LARGE)
+            .map(DropReason::label)
+            .collect(Collectors.toUnmodifiableSet());
+
+    /** Drops for one reason, with gaps that are shorter than {@link #SHOWN}. */
+    private record Series(String reason, long firstNanos, long lastNanos, long messages) {
+
+        Series plus(Series later) {
+            return new Series(reason, firstNanos, later.lastNanos, messages + later.messages);
+        }
+
+        double perMinute(long nowNanos) {
+            return messages
+                    / Math.max(
+                            1,
+                            (nowNanos - firstNanos)
+                                    / (double) Duration.ofMinutes(1).toNanos());
+        }
+    }
+
     private final QueueCounters counters;
-    private long seen;
-    /** The start of the current series of losses, whose gaps are shorter than {@link #SHOWN}. */
-    private long since;
-
-    /** The number of losses before that series. */
-    private long before;
-
-    private long last;
-    private @Nullable String reason;
+    private final Map<DropReason, Long> seen = new EnumMap<>(DropReason.class);
+    private final Map<DropReason, Series> recent = new EnumMap<>(DropReason.class);
 
     public Losses(QueueCounters counters) {
         this.counters = counters;
@@ -45,36 +69,28 @@ public final class Losses {
     /** The counters now hold another owner's totals, whose losses are not recent. */
     public synchronized void restart(long nanoTime) {
         now(nanoTime);
-        reason = null;
+        recent.clear();
+    }
+
+    /** Whether messages that are dropped for this reason become dead letters. */
+    static boolean makesDeadLetters(String reason) {
+        return DEAD_LETTER_REASONS.contains(reason);
     }
 
     /** @return null if there was no recent loss */
     public synchronized @Nullable Losing now(long nanoTime) {
-        long lost = 0;
-        long most = 0;
-        String mostFrequent = "";
-        for (DropReason one : DropReason.ofBridges()) {
-            long count = INTENDED.contains(one) ? 0 : counters.drop(one);
-            lost += count;
-            if (count > most) {
-                most = count;
-                mostFrequent = one.label();
+        recent.values().removeIf(series -> nanoTime - series.lastNanos >= SHOWN.toNanos());
+        for (DropReason reason : DropReason.ofBridges()) {
+            long count = INTENDED.contains(reason) ? 0 : counters.drop(reason);
+            long added = count - Objects.requireNonNullElse(seen.put(reason, count), 0L);
+            if (added > 0) {
+                recent.merge(reason, new Series(reason.label(), nanoTime, nanoTime, added), Series::plus);
             }
         }
-        if (reason != null && nanoTime - last >= SHOWN.toNanos()) {
-            reason = null;
-        }
-        if (lost > seen) {
-            if (reason == null) {
-                since = nanoTime;
-                before = seen;
-            }
-            reason = mostFrequent;
-            last = nanoTime;
-            seen = lost;
-        }
-        double minutes =
-                Math.max(1, (nanoTime - since) / (double) Duration.ofMinutes(1).toNanos());
-        return reason == null ? null : new Losing(reason, (seen - before) / minutes);
+        return recent.values().stream()
+                .sorted(Comparator.comparingLong(Series::messages).reversed())
+                .map(series -> new Losing(series.reason, series.perMinute(nanoTime)))
+                .reduce(Losing::plus)
+                .orElse(null);
     }
 }

@@ -1,6 +1,8 @@
 package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
+import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
+import dev.mqttdq.bridge.status.LossRules.Loss;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot.Status;
@@ -11,14 +13,12 @@ import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.mqtt.client.LinkWarning;
-import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,15 +36,8 @@ public final class StatusRules {
 
     private static final Duration NOTICEABLE_DELAY = Duration.ofSeconds(3);
 
-    /** The labels of the drop reasons whose messages are kept as dead letters. */
-    private static final Set<String> DEAD_LETTER_REASONS = Stream.of(
-                    DropReason.HUNG_UP,
-                    DropReason.RETRIES_EXHAUSTED,
-                    DropReason.INVALID_TOPIC,
-                    DropReason.INVALID_BATCH,
-                    DropReason.PACKET_TOO_LARGE)
-            .map(DropReason::label)
-            .collect(Collectors.toUnmodifiableSet());
+    /** The end of an advice that is untrue while messages are being lost. */
+    private static final Pattern REASSURANCE = Pattern.compile("; [^;]* on disk$");
 
     private StatusRules() {}
 
@@ -60,9 +53,23 @@ public final class StatusRules {
         return finding(bridge).status;
     }
 
-    /** One sentence, followed by the current error; null if the status is ok. */
+    /** A sentence on any message loss, and then one on any other problem with its error; null if the status is ok. */
     static @Nullable String reason(BridgeSnapshot bridge) {
         Finding finding = finding(bridge);
+        Loss loss = LossRules.of(bridge);
+        if (loss == null) {
+            return reason(finding, bridge);
+        }
+        return isOnly(loss, finding, bridge) ? loss.sentence() : loss.sentence() + ". " + reason(finding, bridge);
+    }
+
+    /** Whether the finding adds nothing to the loss. */
+    private static boolean isOnly(Loss loss, Finding finding, BridgeSnapshot bridge) {
+        return finding == Finding.LOSING
+                || (loss.warning() != null && loss.warning().equals(warningBehind(finding, bridge)));
+    }
+
+    private static @Nullable String reason(Finding finding, BridgeSnapshot bridge) {
         DeliveryProblem error = error(finding, bridge);
         String sentence = withSource(bridge.source(), finding.sentence);
         return error == null || sentence == null ? sentence : sentence + ": " + error.text();
@@ -80,9 +87,20 @@ public final class StatusRules {
                 : template.replace("{source}", local ? "local broker" : "source '" + source + "'");
     }
 
-    /** The recommended action in one sentence; null if none is needed. */
+    /** The recommended actions, in the order of the reason; null if none is needed. */
     static @Nullable String advice(BridgeSnapshot bridge) {
         Finding finding = finding(bridge);
+        Loss loss = LossRules.of(bridge);
+        if (loss == null) {
+            return advice(finding, bridge);
+        }
+        String other = isOnly(loss, finding, bridge) ? null : advice(finding, bridge);
+        return other == null || other.equals(loss.advice())
+                ? loss.advice()
+                : loss.advice() + ". " + REASSURANCE.matcher(other).replaceFirst("");
+    }
+
+    private static @Nullable String advice(Finding finding, BridgeSnapshot bridge) {
         if (bridge.owner() != null && (finding == Finding.STORE_BROKEN || finding == Finding.STORE_DAMAGED)) {
             return "Check the Kafka topic named in the error, and who may change it";
         }
@@ -106,6 +124,9 @@ public final class StatusRules {
         }
         if (error != null && error.cause().isUnstableConnection()) {
             return "Check the remote's log, quota, ACL rules and message limits; queued messages stay on disk";
+        }
+        if (finding == Finding.STALLED && error != null && error.cause() == Cause.REJECTED) {
+            return "Check the remote's ACL rules and quota for the rejected topic";
         }
         SourceWarning disconnects = warning(bridge, LinkWarning.FREQUENT_DISCONNECTS);
         if (disconnects != null
@@ -133,7 +154,8 @@ public final class StatusRules {
     /** Whether the status is not ok only because the bridge is starting. */
     static boolean isStarting(BridgeSnapshot bridge) {
         Finding finding = finding(bridge);
-        return finding == Finding.STARTING || finding == Finding.CONNECTING || finding == Finding.SUBSCRIBING;
+        return (finding == Finding.STARTING || finding == Finding.CONNECTING || finding == Finding.SUBSCRIBING)
+                && LossRules.of(bridge) == null;
     }
 
     /**
@@ -231,11 +253,15 @@ public final class StatusRules {
         if (sourceWarning(bridge) != null) {
             return Finding.SOURCE_WARNING;
         }
-        // An operator who has resent or deleted the dead letters already knows of them.
-        if (bridge.losses().losing() != null
-                && !(DEAD_LETTER_REASONS.contains(bridge.losses().losing().reason())
-                        && bridge.losses().lastDeadLetter() == null)) {
-            return bridge.losses().deadLetters() > 0 ? Finding.DEAD_LETTERING : Finding.LOSING;
+        Losing losing = bridge.losses().losing();
+        if (losing != null
+                && Losses.makesDeadLetters(losing.reason())
+                && bridge.losses().deadLetters() > 0
+                && bridge.losses().lastDeadLetter() != null) {
+            return Finding.DEAD_LETTERING;
+        }
+        if (waitingPublishers(bridge) != null) {
+            return Finding.PUBLISHERS_WAIT;
         }
         DeliveryProblem problem = remoteProblem(bridge);
         if (problem != null) {
@@ -243,6 +269,9 @@ public final class StatusRules {
         }
         if (clientRefusal(bridge) != null) {
             return Finding.CLIENT_REFUSED;
+        }
+        if (LossRules.of(bridge) != null) {
+            return Finding.LOSING;
         }
         return bridge.incomplete() ? Finding.CLUSTER_PARTIAL : Finding.OK;
     }
@@ -278,9 +307,15 @@ public final class StatusRules {
 
     private static @Nullable SourceWarning sourceWarning(BridgeSnapshot bridge) {
         return bridge.sourceReport().warnings().stream()
-                .filter(warning -> warning.degraded() && !ClientProblems.isRefusal(warning))
+                .filter(warning -> warning.degraded()
+                        && !ClientProblems.isRefusal(warning)
+                        && !warning.equals(waitingPublishers(bridge)))
                 .findFirst()
                 .orElse(null);
+    }
+
+    private static @Nullable SourceWarning waitingPublishers(BridgeSnapshot bridge) {
+        return warning(bridge, SourceMonitor.Kind.PUBLISHERS_BLOCKED.label());
     }
 
     private static @Nullable SourceWarning clientRefusal(BridgeSnapshot bridge) {
@@ -306,9 +341,11 @@ public final class StatusRules {
                 warning(
                         bridge,
                         SourceMonitor.Kind.CREDENTIALS_REFUSED.label(),
-                        SourceMonitor.Kind.CERTIFICATE_UNTRUSTED.label());
+                        SourceMonitor.Kind.CERTIFICATE_UNTRUSTED.label(),
+                        SourceMonitor.Kind.SESSION_RESUMING.label());
             case SUBSCRIBING -> warning(bridge, SourceMonitor.Kind.SESSION_RESUMING.label());
             case SOURCE_WARNING -> sourceWarning(bridge);
+            case PUBLISHERS_WAIT -> waitingPublishers(bridge);
             case CLIENT_REFUSED -> clientRefusal(bridge);
             default -> null;
         };
@@ -317,12 +354,6 @@ public final class StatusRules {
     private static @Nullable DeliveryProblem warningProblem(BridgeSnapshot bridge) {
         SourceWarning warning = warningBehind(finding(bridge), bridge);
         return warning == null ? null : other(warning.message());
-    }
-
-    private static @Nullable DeliveryProblem lossesProblem(BridgeSnapshot bridge) {
-        return bridge.losses().losing() == null
-                ? null
-                : other(bridge.losses().losing().reason());
     }
 
     private static @Nullable DeliveryProblem remoteProblem(BridgeSnapshot bridge) {
@@ -434,11 +465,9 @@ public final class StatusRules {
                 "A queue partition lost messages when it was opened",
                 "Check the log for the lost messages, and the volume for faults"),
         SOURCE_WARNING(BridgeStatus.PARTIAL, StatusRules::warningProblem, "Possible message loss at the source", null),
-        LOSING(
-                BridgeStatus.PARTIAL,
-                StatusRules::lossesProblem,
-                "Messages are being lost",
-                "Check drop_by_reason; for overflow, raise queue.max_total_bytes or increase throughput to the remote"),
+        /** {@link LossRules} has the sentence and the advice. */
+        LOSING(BridgeStatus.PARTIAL, null, null, null),
+        PUBLISHERS_WAIT(BridgeStatus.PARTIAL, StatusRules::warningProblem, "Publishers wait", null),
         DEAD_LETTERING(
                 BridgeStatus.PARTIAL,
                 bridge -> other(bridge.losses().lastDeadLetter()),

@@ -10,8 +10,10 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicFilters;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The rules for the listener as a source, and for the sources of message queues. */
 public final class SourceRules {
@@ -33,7 +35,7 @@ public final class SourceRules {
                         + " loses acknowledged messages; remove the setting");
             }
         }
-        configuration.bridges().values().forEach(bridge -> checkWhenFull(bridge, findings));
+        configuration.bridges().values().forEach(bridge -> checkWhenFull(configuration, bridge, findings));
         configuration.queues().declared().forEach((name, queue) -> {
             String path = SettingsTree.item("queues.declare", name);
             problem(configuration, queue, true).ifPresent(rule -> findings.refuse(path + ".source", rule));
@@ -49,7 +51,7 @@ public final class SourceRules {
         }
     }
 
-    private static void checkWhenFull(BridgeSettings bridge, Findings findings) {
+    private static void checkWhenFull(Configuration configuration, BridgeSettings bridge, Findings findings) {
         if (bridge.queue().whenFull() != StorageSettings.WhenFull.WAIT) {
             return;
         }
@@ -64,6 +66,18 @@ public final class SourceRules {
         } else if (bridge.queue().keep() == StorageSettings.Keep.LATEST) {
             findings.refuse(
                     key, "cannot be wait with queue.keep = latest, because a new value could not replace the old one");
+        } else if (bridge.enable()) {
+            Stream<String> bridges = configuration.listenerBridges().stream()
+                    .filter(other -> !other.name().equals(bridge.name())
+                            && other.filterTopic().overlaps(bridge.filterTopic()))
+                    .map(other -> "bridges." + other.name());
+            Stream<String> queues = configuration.queues().declared().values().stream()
+                    .filter(queue -> configuration.isListener(queue.sourceName())
+                            && new TopicFilters(List.of(queue.topicFilter())).overlaps(bridge.filterTopic()))
+                    .map(queue -> SettingsTree.item("queues.declare", queue.name()));
+            Stream.concat(bridges, queues)
+                    .forEach(other -> findings.warn(key + " is wait, so a full queue also stops " + other
+                            + ", which has topics in common with it; remove the setting if that must keep receiving"));
         }
     }
 

@@ -20,21 +20,22 @@ public final class ClientProblems {
     /** For each group, so that a common problem cannot hide another. */
     private static final int MAX_CLIENTS = 5;
 
-    private record Group(String kind, boolean degraded) {}
+    private record Group(String kind, boolean degraded, boolean lost) {}
 
     private record Problem(SourceWarning warning, long atNanos) {}
 
     /** Each by client, oldest first. */
-    private final Map<Group, Map<String, Problem>> groups =
-            new TreeMap<>(Comparator.comparing(Group::kind).thenComparing(Group::degraded));
+    private final Map<Group, Map<String, Problem>> groups = new TreeMap<>(Comparator.comparing(Group::kind)
+            .thenComparing(Group::degraded)
+            .thenComparing(Group::lost, Comparator.reverseOrder()));
 
     public static boolean isRefusal(SourceWarning warning) {
         return warning.kind().equals(PUBLISH_REFUSED) || warning.kind().equals(SUBSCRIPTION_REFUSED);
     }
 
     public synchronized void add(String client, SourceWarning warning, long nowNanos) {
-        Map<String, Problem> group =
-                groups.computeIfAbsent(new Group(warning.kind(), warning.degraded()), any -> new LinkedHashMap<>());
+        Map<String, Problem> group = groups.computeIfAbsent(
+                new Group(warning.kind(), warning.degraded(), warning.lost()), any -> new LinkedHashMap<>());
         group.remove(client);
         group.put(client, new Problem(warning, nowNanos));
         if (group.size() > MAX_CLIENTS) {
@@ -42,7 +43,7 @@ public final class ClientProblems {
         }
     }
 
-    /** Refused publishes first, and the latest first within each kind. */
+    /** Refused publishes first, lost ones ahead of the others, and the latest first within each group. */
     public synchronized List<SourceWarning> recent(long nowNanos) {
         return groups.values().stream()
                 .flatMap(group -> group.values().stream()

@@ -1,5 +1,7 @@
 package dev.mqttdq.ingress.direct;
 
+import dev.mqttdq.message.TopicFilters;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +39,15 @@ public final class ListenerSources {
 
     public @Nullable PublishTarget ofQueue(String queue) {
         return byFlow.get(nameOfQueue(queue));
+    }
+
+    /** The name of another flow that {@linkplain PublishTarget#blocks holds up} this one's publishers; null for none. */
+    public @Nullable String blocking(String name, TopicFilters filters) {
+        return byFlow.entrySet().stream()
+                .filter(flow -> !flow.getKey().equals(name) && flow.getValue().blocks(filters))
+                .map(Map.Entry::getKey)
+                .min(Comparator.naturalOrder())
+                .orElse(null);
     }
 
     public void portChanged(boolean open, @Nullable String problem) {

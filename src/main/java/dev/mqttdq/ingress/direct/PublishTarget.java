@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress.direct;
 
+import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import java.util.BitSet;
 import java.util.List;
@@ -13,6 +14,11 @@ public interface PublishTarget {
 
     /** Whether it rejects messages only because it has given up waiting for its receiver. */
     default boolean isUnreachable() {
+        return false;
+    }
+
+    /** Whether it is full, and so holds up publishers of topics that overlap these filters. */
+    default boolean blocks(TopicFilters filters) {
         return false;
     }
 

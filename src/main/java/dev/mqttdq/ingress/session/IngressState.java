@@ -36,6 +36,15 @@ public record IngressState(
                         .orElse(null);
     }
 
+    /** The most severe warning of lost messages, with its remedy; null if there is none. */
+    public @Nullable String loss() {
+        return warnings.stream()
+                .filter(SourceWarning::lost)
+                .findFirst()
+                .map(warning -> warning.message() + ". " + warning.advice())
+                .orElse(null);
+    }
+
     /** The warnings that do not degrade the status, each with its remedy. */
     public List<String> notices() {
         return warnings.stream()

@@ -22,7 +22,7 @@ public record SessionContext(
             ClientRuntime runtime,
             ReceiveBudget budget,
             SourceMonitor monitor) {
-        BrokerDropWatch dropWatch = new BrokerDropWatch(subscription, monitor, store.dropBaselines(), runtime.loop());
+        BrokerDropWatch dropWatch = new BrokerDropWatch(subscription, monitor, store.dropBaselines(), runtime);
         return new SessionContext(store, runtime, budget, monitor, dropWatch, new RetainedMessages());
     }
 }

@@ -9,6 +9,8 @@ import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.mqtt.ConnectionListener;
+import dev.mqttdq.mqtt.ConnectionOptions;
+import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ConnectionLog;
@@ -51,6 +53,9 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private boolean started;
     private int disconnects;
 
+    /** The checks that have found the current attempt without its outcome. */
+    private int connectingSeconds;
+
     /** Null while disconnected. */
     private @Nullable Round round;
 
@@ -76,7 +81,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                         new ConnectionLog(subscription.bridge(), loop::nanoTime),
                         loop,
                         network.nextIoThread(),
-                        () -> subscription.sessionSettings(sessionExpiry()),
+                        this::connectionSettings,
                         membership,
                         context.budget(),
                         source.isLocal() ? BackOff.ofLocalBroker(network.random()) : new BackOff(network.random()),
@@ -97,6 +102,12 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         public @Nullable String problem() {
             return lease.problem();
         }
+    }
+
+    private ConnectionSettings connectionSettings() {
+        ConnectionSettings settings = subscription.sessionSettings(sessionExpiry());
+        boolean expected = !settings.sessionExpiry().isZero() && context.store().exists(subscription);
+        return settings.with(settings.options().with(ConnectionOptions.Feature.EXPECTS_SESSION, expected));
     }
 
     /** Zero ends the drained session, unless other bridges still subscribe in it. */
@@ -150,6 +161,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         started = false;
         abandonAttempt();
         supervisor.stop();
+        context.dropWatch().stop();
         grants.resume();
         endRound();
     }
@@ -187,6 +199,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     void leave() {
         if (phase == SessionPhase.ACTIVE) {
             transitionTo(SessionPhase.DRAINING);
+            context.dropWatch().stop();
             publishState(state.connected(), false, round == null ? state.problem() : null);
             if (round != null) {
                 beginRound(round.connection(), round.connack());
@@ -286,6 +299,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             round.cancel();
             round = null;
         }
+        connectingSeconds = 0;
         subscriber.reset();
     }
 
@@ -331,6 +345,13 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                     .recordConnectionLimit(
                             subscription, context.runtime().network().allowsOneConnection(subscription.source()));
         }
+        connectingSeconds = supervisor.isConnecting() ? connectingSeconds + 1 : 0;
+        // Only the wait for a stored session outlasts the connect timeout.
+        Duration timeout = subscription.source().connectTimeout();
+        if (connectingSeconds > timeout.toSeconds() + 1) {
+            checks.connackIsSlow(timeout);
+            publishState(false, false, "waiting for CONNACK while the broker may be loading the session");
+        }
         checks.clientIdConflict(supervisor.clientIdConflict());
         checks.blockedBy(round == null ? List.of() : round.connection().blockedBy());
         if (round != null) {
@@ -339,7 +360,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         // With continuing traffic, an overflow has just changed the counter.
         int limit = backlog.sample(
                 intake.arrivals(), loop.nanoTime(), !context.dropWatch().isObservable());
-        if (limit > 0 && !context.dropWatch().hasCounter()) {
+        if (limit > 0 && !context.dropWatch().hasCounter() && !subscription.readsBrokerQueues()) {
             checks.backlogReached(limit);
         }
     }

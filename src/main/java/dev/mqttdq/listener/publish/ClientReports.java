@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,28 +17,45 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts and logs what goes wrong for authenticated clients, and shows those that are stuck in the status. Logs at most
- * one line per kind in five seconds. Thread-safe.
+ * Counts and logs what goes wrong for authenticated clients, and shows those that are stuck in the status. Thread-safe.
  */
 public final class ClientReports {
 
     private static final Logger log = LoggerFactory.getLogger(ClientReports.class);
 
+    /** Beyond these, clients share the log lines of their user, and users those of their kind. */
+    private static final int MAX_OWN_WARNINGS = 32;
+
+    private static final int MAX_OWN_WARNINGS_PER_USER = 8;
+
+    private record Origin(
+            Outcome outcome,
+            boolean intended,
+            @Nullable String user,
+            @Nullable String client) {}
+
     private final ClientProblems problems;
     private final LongSupplier nanoTime;
     private final Counter skipped;
+    private final Counter unintended;
+    private final RecentRefusals recent = new RecentRefusals();
+    private final Map<Origin, RepeatedWarning> refusalWarnings = new HashMap<>();
     private final Map<Outcome, Counter> refused = new EnumMap<>(Outcome.class);
-    private final Map<Object, RepeatedWarning> warnings = new ConcurrentHashMap<>();
+    private final Map<String, RepeatedWarning> warnings = new ConcurrentHashMap<>();
 
     public ClientReports(ClientProblems problems, MeterRegistry meters, LongSupplier nanoTime) {
         this.problems = problems;
         this.nanoTime = nanoTime;
         skipped = Counter.builder("mqtt_dq_listener_skipped_publishes")
                 .description("Published messages that were acknowledged and not stored, because a setting skips them")
+                .register(meters);
+        unintended = Counter.builder("mqtt_dq_listener_unintended_refusals")
+                .description("Refused messages and wills that no deny rule asked for")
                 .register(meters);
         for (Outcome outcome : List.of(Outcome.DENIED, Outcome.UNROUTED, Outcome.REJECTED, Outcome.FAILED)) {
             refused.put(
@@ -53,6 +71,10 @@ public final class ClientReports {
         skipped.increment();
     }
 
+    public RecentRefusals recentRefusals() {
+        return recent;
+    }
+
     public long refusedPublishes() {
         return refused.values().stream()
                 .mapToLong(counter -> (long) counter.count())
@@ -60,22 +82,46 @@ public final class ClientReports {
     }
 
     /** @param closes whether the refusal closes the connection, so that the client is likely to repeat it for ever */
-    public void refusedPublish(String client, String topic, PublishRefusal refusal, boolean closes) {
+    public void refusedPublish(
+            String client, @Nullable String user, String topic, PublishRefusal refusal, boolean closes) {
         Outcome outcome = refusal.outcome();
         Objects.requireNonNull(refused.get(outcome)).increment();
         String event = "refused a message for " + Printable.of(topic) + " from " + Printable.of(client)
                 + (closes ? " and disconnected it: " : ": ") + refusal.reason();
-        warn(outcome, event + ". " + refusal.advice());
-        // A denial that blocks nothing, or only a user that the rule names, is what the rule asks for.
-        if ((closes && !refusal.equals(PublishRefusal.LOCKED_OUT)) || outcome != Outcome.DENIED) {
+        log(warningOf(new Origin(outcome, refusal.isIntended(), user, client)), event + ". " + refusal.advice());
+        if (!refusal.isIntended()) {
+            unintended.increment();
             // A destination that is not available has a status of its own.
-            show(
+            boolean degraded = outcome != Outcome.FAILED;
+            problems.add(
                     client,
-                    ClientProblems.PUBLISH_REFUSED,
-                    "the listener " + event,
-                    refusal.advice(),
-                    outcome != Outcome.FAILED);
+                    new SourceWarning(
+                            ClientProblems.PUBLISH_REFUSED,
+                            "the listener " + event,
+                            refusal.advice(),
+                            degraded,
+                            !closes),
+                    nanoTime.getAsLong());
         }
+    }
+
+    /** One client's refusals must not suppress the log lines of another. */
+    private synchronized RepeatedWarning warningOf(Origin origin) {
+        RepeatedWarning own = refusalWarnings.get(origin);
+        if (own != null) {
+            return own;
+        }
+        refusalWarnings.values().removeIf(RepeatedWarning::hasEnded);
+        long ofUser = refusalWarnings.keySet().stream()
+                .filter(known -> Objects.equals(known.user, origin.user))
+                .count();
+        Origin key = origin;
+        if (refusalWarnings.size() >= MAX_OWN_WARNINGS) {
+            key = new Origin(origin.outcome, origin.intended, null, null);
+        } else if (ofUser >= MAX_OWN_WARNINGS_PER_USER) {
+            key = new Origin(origin.outcome, origin.intended, origin.user, null);
+        }
+        return refusalWarnings.computeIfAbsent(key, any -> new RepeatedWarning(nanoTime));
     }
 
     public void refusedSubscription(String client, String topic, String reason, String advice) {
@@ -106,8 +152,11 @@ public final class ClientReports {
         problems.add(client, new SourceWarning(kind, message, advice, degraded), nanoTime.getAsLong());
     }
 
-    private void warn(Object kind, String line) {
-        warnings.computeIfAbsent(kind, any -> new RepeatedWarning(nanoTime))
-                .warn(suppressed -> log.warn("Queue listener: {}{}", line, RepeatedWarning.suppressed(suppressed)));
+    private void warn(String kind, String line) {
+        log(warnings.computeIfAbsent(kind, any -> new RepeatedWarning(nanoTime)), line);
+    }
+
+    private static void log(RepeatedWarning warning, String line) {
+        warning.warn(suppressed -> log.warn("Queue listener: {}{}", line, RepeatedWarning.suppressed(suppressed)));
     }
 }

@@ -10,6 +10,16 @@ public record PublishRefusal(Outcome outcome, String reason, String advice) {
             "denied by the listener's ACL rules",
             "Allow the topic in listener.rules with publish = true, or change the client's topic");
 
+    /** The message is discarded, and no deny rule has asked for that. */
+    public static final PublishRefusal NO_RULE = new PublishRefusal(
+            Outcome.DENIED,
+            DENIED.reason + ", because none in listener.rules allows it",
+            DENIED.advice + ". If the loss is intended, add a deny rule");
+
+    /** The message is discarded, as a deny rule demands. */
+    public static final PublishRefusal DENY_RULE = new PublishRefusal(
+            Outcome.DENIED, DENIED.reason, "A deny rule matches it; no action is needed if that is intended");
+
     public static final PublishRefusal LOCKED_OUT = new PublishRefusal(
             Outcome.DENIED, DENIED.reason, "A deny rule names this user; no action is needed if that is intended");
 
@@ -27,6 +37,11 @@ public record PublishRefusal(Outcome outcome, String reason, String advice) {
             Outcome.FAILED,
             "its destination was not available, and a will or QoS 0 message is not sent again",
             "Check the status of its bridge or queue, and publish with QoS 1");
+
+    /** Whether the operator's rules ask for it, so that it needs no attention. */
+    public boolean isIntended() {
+        return equals(DENY_RULE) || equals(LOCKED_OUT);
+    }
 
     static PublishRefusal rejectedBy(Destination destination) {
         return switch (destination.kind()) {

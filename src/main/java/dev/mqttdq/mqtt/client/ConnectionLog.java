@@ -18,13 +18,25 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs the start and the end of an outage, in one line each for a group of connections. A disconnect after which the first attempt
- * succeeds is a single line. It also reports the MQTT version that the group uses. Thread-safe.
+ * succeeds is a single line. On a flapping link, only ever longer outages are logged, and the others are summarized. It also reports the MQTT version that the group uses. Thread-safe.
  */
 public final class ConnectionLog {
 
     private static final Logger log = LoggerFactory.getLogger(ConnectionLog.class);
-    /** The cause of an outage may change, but is not logged again for each attempt. */
+    /** The cause of an outage may change, but is logged again only at intervals that double from this one. */
     private static final long BETWEEN_REASONS = Duration.ofMinutes(1).toNanos();
+
+    private static final long MAX_BETWEEN_REASONS = Duration.ofHours(1).toNanos();
+
+    /** This many outages in a row are logged at once. A link that stays up for {@link #STABLE} begins a new row. */
+    private static final int OUTAGES_LOGGED_AT_ONCE = 3;
+
+    private static final long STABLE = Duration.ofMinutes(5).toNanos();
+
+    /** A further outage is logged when it has lasted this long, which doubles with each. */
+    private static final long NOTABLE_OUTAGE = Duration.ofMinutes(1).toNanos();
+
+    private static final int MAX_DOUBLINGS = 4;
 
     private record Negotiated(ServerAddress broker, ProtocolVersion version, boolean downgraded) {}
 
@@ -42,18 +54,31 @@ public final class ConnectionLog {
     private boolean downgradeLogged;
     private long loggedAt;
     private long since;
+    private long betweenReasons;
+    private long upSince;
+    private int loggedOutages;
 
     /** @param name of the bridge, or of whatever else the connections are for */
     public ConnectionLog(String name, LongSupplier nanoTime) {
         this.name = name;
         this.nanoTime = nanoTime;
-        blips = new RepeatedWarning(nanoTime);
+        blips = new RepeatedWarning(nanoTime, reconnects -> {
+            if (reconnects > OUTAGES_LOGGED_AT_ONCE) {
+                log.info("{}: the connection has stopped flapping, after {} reconnects", name, reconnects);
+            }
+        });
+        upSince = nanoTime.getAsLong();
     }
 
     synchronized void disconnected(Object connection, ServerAddress broker, RemoteException reason) {
         long now = nanoTime.getAsLong();
         if (down.isEmpty()) {
             since = now;
+            betweenReasons = BETWEEN_REASONS;
+            if (now - upSince >= STABLE) {
+                loggedOutages = 0;
+                refusalLogged = false;
+            }
         }
         down.add(connection);
         open.remove(connection);
@@ -62,12 +87,24 @@ public final class ConnectionLog {
         boolean firstRefusal = reason.reason() == Reason.REASON_CODE && !refusalLogged;
         if (reason.reason() != Reason.CONNECT_FAILED && reason.reason() != Reason.REASON_CODE) {
             lost = why;
-        } else if (logged == null || firstRefusal || !why.equals(logged) && now - loggedAt >= BETWEEN_REASONS) {
+        } else if (!firstRefusal && logged == null && now - since < notableOutage()) {
+            lost = why;
+        } else if (logged == null || firstRefusal || !why.equals(logged) && now - loggedAt >= betweenReasons) {
+            if (logged == null) {
+                loggedOutages++;
+            } else if (!firstRefusal) {
+                betweenReasons = Math.min(2 * betweenReasons, MAX_BETWEEN_REASONS);
+            }
             refusalLogged |= firstRefusal;
             logged = why;
             loggedAt = now;
             log.warn("{}: cannot connect to {} ({}); retrying", name, broker, why);
         }
+    }
+
+    private long notableOutage() {
+        int further = loggedOutages - OUTAGES_LOGGED_AT_ONCE;
+        return further < 0 ? 0 : NOTABLE_OUTAGE << Math.min(further, MAX_DOUBLINGS);
     }
 
     synchronized void connected(Object connection, ServerAddress broker) {
@@ -82,8 +119,9 @@ public final class ConnectionLog {
             blips.warn(more ->
                     log.info("{}: reconnected to {} ({}){}", name, broker, why, RepeatedWarning.suppressed(more)));
         }
+        upSince = nanoTime.getAsLong();
         logged = null;
-        refusalLogged = false;
+        refusalLogged &= loggedOutages >= OUTAGES_LOGGED_AT_ONCE;
         lost = null;
     }
 

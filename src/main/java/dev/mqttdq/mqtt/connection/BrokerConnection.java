@@ -129,7 +129,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         execute(() -> {
             observer.connecting(this, settings);
             startedAt = thread.ticker().nanoTime();
-            deadline = thread.schedule(this::timedOut, limit.toNanos(), TimeUnit.NANOSECONDS);
+            deadline = thread.schedule(() -> timedOut(limit), limit.toNanos(), TimeUnit.NANOSECONDS);
         });
         services.resolver
                 .find(broker)
@@ -142,18 +142,30 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 }));
     }
 
-    private void timedOut() {
+    private void timedOut(Duration waited) {
         Pipeline last = pipeline;
-        if (last != null && last.connect.isUnanswered()) {
-            negotiation.unanswered();
-            fail(withVersionHint(noResponse(broker.connectTimeout())));
+        if (last == null || !last.connect.isUnanswered()) {
+            fail(noResponse(waited));
+            return;
+        }
+        // EMQX loads part of a session before its CONNACK, and destroys that session if the client connects again.
+        Duration loading = settings.keepalive().multipliedBy(2);
+        if (settings.options().has(ConnectionOptions.Feature.EXPECTS_SESSION)
+                && waited.compareTo(loading) < 0
+                && last.channel.isActive()
+                && !negotiation.mayBeIgnored()) {
+            deadline = thread.schedule(
+                    () -> timedOut(loading), loading.minus(waited).toNanos(), TimeUnit.NANOSECONDS);
         } else {
-            fail(noResponse(broker.connectTimeout()));
+            negotiation.unanswered();
+            fail(withVersionHint(noResponse(waited)));
         }
     }
 
     private RemoteException withVersionHint(RemoteException reason) {
-        return new RemoteException(reason.reason(), reason.getMessage() + negotiation.whyNoFallback());
+        return new RemoteException(
+                reason.reason(),
+                reason.getMessage() + negotiation.whyNoFallback(thread.ticker().nanoTime()));
     }
 
     private RemoteException noResponse(Duration limit) {

@@ -26,6 +26,10 @@ public final class ServerVersions {
         Long onlyV4SinceNanos;
 
         boolean ignoredV5;
+
+        /** Since when every CONNECT has gone without a CONNACK; null after an accepted one. */
+        @Nullable
+        Long unansweredSinceNanos;
     }
 
     private final Map<ServerAddress, Server> leastRecentFirst = new LinkedHashMap<>(16, 0.75f, true);
@@ -71,6 +75,16 @@ public final class ServerVersions {
             store.save(address, version);
         }
         server.version = version;
+        server.unansweredSinceNanos = null;
+    }
+
+    /** A CONNECT has got no CONNACK. Returns for how long that has been so. */
+    synchronized Duration unanswered(ServerAddress address, long nowNanos) {
+        Server server = of(address);
+        if (server.unansweredSinceNanos == null) {
+            server.unansweredSinceNanos = nowNanos;
+        }
+        return Duration.ofNanos(nowNanos - server.unansweredSinceNanos);
     }
 
     /** An attempt has failed without any sign that MQTT 3.1.1 would work. */

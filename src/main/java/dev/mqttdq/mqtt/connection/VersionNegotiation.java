@@ -5,6 +5,7 @@ import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
+import java.time.Duration;
 
 /**
  * The fallback from MQTT 5 to 3.1.1 within one connection attempt. Some 3.1.1 brokers close the connection or stay silent instead of
@@ -16,6 +17,9 @@ final class VersionNegotiation {
 
     /** Consecutive, because a load balancer with a dead node can fail every second connection. */
     static final int V5_RETRIES = 3;
+
+    /** A cut link also leaves a CONNECT unanswered, so a shorter fault is no reason to suspect the version. */
+    private static final Duration SUSPECT_VERSION_AFTER = Duration.ofMinutes(15);
 
     private enum Step {
         /** The configured version, without fallback. */
@@ -53,6 +57,11 @@ final class VersionNegotiation {
         return step == Step.PROBE_V4 || step == Step.USE_V4 ? ProtocolVersion.V4 : configured;
     }
 
+    /** Whether silence may be the server's response to MQTT 5. */
+    boolean mayBeIgnored() {
+        return step != Step.FIXED && version() == ProtocolVersion.V5 && !known.hasAcceptedV5(server);
+    }
+
     /** Whether the broker has just accepted MQTT 3.1.1, so that silence counts against MQTT 5. */
     boolean isRetrying() {
         return step == Step.RETRY_V5;
@@ -61,9 +70,12 @@ final class VersionNegotiation {
     /**
      * Why an attempt without a CONNACK does not fall back, as a suffix for its error; empty if that is not the reason.
      */
-    String whyNoFallback() {
+    String whyNoFallback(long nowNanos) {
         if ((step == Step.TRY_V5 || step == Step.RETRY_V5) && known.hasAcceptedV5(server)) {
-            return "; the server supported MQTT 5 before, so there is no fallback to 3.1.1 (if it no longer does, set proto_ver = v4)";
+            return known.unanswered(server, nowNanos).compareTo(SUSPECT_VERSION_AFTER) < 0
+                    ? ""
+                    : "; check the link and any proxy. The server supported MQTT 5 before: only if it was replaced by an"
+                            + " older one, set proto_ver = v4, which hides rejected messages";
         }
         return step == Step.RETRY_V5 && retries == V5_RETRIES
                 ? "; the server accepts only MQTT 3.1.1, which is used if that lasts for a minute"

@@ -1,5 +1,6 @@
 package dev.mqttdq.store.partition;
 
+import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.QueueCounters;
@@ -24,7 +25,8 @@ record PartitionContext(
         HeapPermits heap,
         KeyBudget keys,
         int browsedMessages,
-        StallWatch stalls) {
+        StallWatch stalls,
+        RepeatedWarning overflow) {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionContext.class);
 

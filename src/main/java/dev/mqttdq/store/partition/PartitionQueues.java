@@ -1,6 +1,7 @@
 package dev.mqttdq.store.partition;
 
 import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionQueue;
@@ -38,6 +39,9 @@ public final class PartitionQueues {
 
     private final Supplier<StoreExecutor> executors;
 
+    /** The partitions of a bridge share one, so that their number does not multiply the log lines. */
+    private final Map<String, RepeatedWarning> overflowByBridge = new ConcurrentHashMap<>();
+
     private final HeapPermits heap;
     private final KeyBudget keys;
     private final int browsedMessages;
@@ -74,6 +78,11 @@ public final class PartitionQueues {
         heap = new HeapPermits(MemoryBudget.OF_PROCESS.largeRecordPermits(), nanoTime);
     }
 
+    private RepeatedWarning overflowWarning(String bridge) {
+        return overflowByBridge.computeIfAbsent(
+                bridge, any -> new RepeatedWarning(nanoTime, total -> PendingAppends.logEndOfOverflow(bridge, total)));
+    }
+
     /**
      * Opens a partition asynchronously, and creates its log if that is missing. The result completes on the partition's thread after the
      * first attempt, which takes longer with more segment files and, for a last-value queue, more bytes. It fails with a {@code StorageException} of kind LOCKED if another process or queue uses the directory.
@@ -98,7 +107,8 @@ public final class PartitionQueues {
                             heap,
                             keys,
                             browsedMessages,
-                            new StallWatch(nanoTime));
+                            new StallWatch(nanoTime),
+                            overflowWarning(id.bridge()));
                     return new LogPartitionQueue(context, settings).start();
                 });
     }

@@ -1,8 +1,8 @@
 package dev.mqttdq.store.partition;
 
-import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StorageException;
 import java.util.ArrayDeque;
@@ -32,12 +32,10 @@ final class PendingAppends {
     private final Runnable updateSnapshot;
     private final long largestRecordBytes = PartitionQueues.largestRecordBytes();
     private final Deque<Append> appends = new ArrayDeque<>();
-    private final RepeatedWarning overflow;
 
     PendingAppends(PartitionContext context, Runnable updateSnapshot) {
         this.context = context;
         this.updateSnapshot = updateSnapshot;
-        overflow = new RepeatedWarning(context.nanoTime());
     }
 
     /** Refuses a message that is too large, and counts it as dropped. */
@@ -101,15 +99,21 @@ final class PendingAppends {
     private void dropOverflow(LogWriter store) {
         int count = store.dropOverflow();
         if (count > 0) {
-            overflow.warn(
-                    count,
-                    dropped -> LOG.warn(
-                            "mqtt_dq_buffer_overflow bridge={} partition={} dropped={}: the oldest messages are dropped"
-                                    + " to stay within max_total_bytes",
-                            context.id().bridge(),
-                            context.id().index(),
-                            dropped));
+            PartitionId id = context.id();
+            context.overflow()
+                    .warn(
+                            count,
+                            dropped -> LOG.warn(
+                                    "mqtt_dq_buffer_overflow bridge={} partition={} dropped={}: the oldest messages are dropped"
+                                            + " to stay within max_total_bytes",
+                                    id.bridge(),
+                                    id.index(),
+                                    dropped));
         }
+    }
+
+    static void logEndOfOverflow(String bridge, long dropped) {
+        LOG.info("{}: the queue no longer overflows; {} messages were dropped in all", bridge, dropped);
     }
 
     /** The partition closes without having stored the remaining messages. */

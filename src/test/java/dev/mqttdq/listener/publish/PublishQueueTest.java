@@ -61,7 +61,7 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
     void aQos2MessageThatOneDestinationHasFailedIsNoOriginal() {
         CompletableFuture<BitSet> failing = routing.a.stall();
         CompletableFuture<BitSet> slow = routing.b.stall();
-        Qos2Repeats repeats = new Qos2Repeats(10);
+        RepeatedPublishes repeats = new RepeatedPublishes(10);
         Publication first = publish("ab/1");
         repeats.add(message("ab/1"), first);
         assertThat(repeats.original(message("ab/1"))).isSameAs(first);

@@ -76,7 +76,7 @@ class VersionFallbackTest implements ConnectionListener<PublishingConnection> {
 
         awaitConnections(2);
         assertThat(versions).containsExactly(V5, V5);
-        assertThat(failures).anyMatch(failure -> failure.contains("supported MQTT 5 before"));
+        assertThat(failures).isNotEmpty().noneMatch(failure -> failure.contains("proto_ver"));
     }
 
     @ParameterizedTest

@@ -5,10 +5,11 @@ import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor.Kind;
 import dev.mqttdq.ingress.session.stored.DropBaselines;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -18,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Follows the count of dropped messages that mosquitto and EMQX publish, the only proof that a queue for a client has
  * overflowed. Reports if there is no such counter. Belongs to the session's loop.
+ *
+ * <p>A persistent session subscribes to the counters only until it knows the broker. Otherwise they would be queued
+ * during downtime, and displace messages. After that, mosquitto's retained counter is polled, and EMQX's is read by a
+ * {@link DropCounterConnection}.
  */
 public final class BrokerDropWatch {
 
@@ -35,7 +40,18 @@ public final class BrokerDropWatch {
     /** EMQX publishes its counter once a minute. */
     private static final int COUNTER_TIMEOUT_SECONDS = 75;
 
+    /** mosquitto offers a changed counter for a minute. The longer interval saves traffic on a remote link. */
+    private static final int LOCAL_POLL_SECONDS = 5;
+
+    private static final int REMOTE_POLL_SECONDS = 30;
+
+    /** A session that receives nothing has lost nothing. */
+    private static final int MAX_IDLE_POLL_SECONDS = 120;
+
+    private static final int SEND_RETAINED = 0;
+
     private final LocalSubscription subscription;
+    private final ClientRuntime runtime;
     private final BrokerSettings source;
     private final SourceMonitor monitor;
     private final DropBaselines baselines;
@@ -46,12 +62,25 @@ public final class BrokerDropWatch {
     private long receivedAtCheck;
     private boolean isMosquitto;
     private int connectedSeconds;
+    private int secondsSinceCounter;
+    private int idleSeconds;
+    private int secondsSincePoll;
+    private boolean polling;
+
+    /** Whether this connection has removed the counters from the session. */
+    private boolean unsubscribed;
+
+    /** That of the source session; null unless it is subscribed. */
+    private @Nullable SubscribingConnection connection;
+
+    private @Nullable DropCounterConnection emqxReader;
 
     /** The filter that has delivered a counter; null if none has. */
     private @Nullable String counterFilter;
 
     public BrokerDropWatch(
-            LocalSubscription subscription, SourceMonitor monitor, DropBaselines baselines, EventLoop loop) {
+            LocalSubscription subscription, SourceMonitor monitor, DropBaselines baselines, ClientRuntime runtime) {
+        this.runtime = runtime;
         this.subscription = subscription;
         this.monitor = monitor;
         this.baselines = baselines;
@@ -60,7 +89,7 @@ public final class BrokerDropWatch {
                 source.profile() == Profile.EMQX
                         ? List.of(EMQX_COUNTERS.value())
                         : List.of(TOPIC, EMQX_COUNTERS.value(), VERSION_TOPIC),
-                loop);
+                runtime.loop());
     }
 
     /** Whether {@link #observe} needs the messages of this topic. */
@@ -88,8 +117,13 @@ public final class BrokerDropWatch {
     }
 
     /** Call it after the session's own filters were granted. */
-    public void subscribe(SubscribingConnection connection, boolean sessionPresent) {
+    public void subscribe(SubscribingConnection subscribed, boolean sessionPresent) {
+        connection = subscribed;
         resumed = sessionPresent;
+        unsubscribed = false;
+        polling = false;
+        idleSeconds = 0;
+        secondsSincePoll = REMOTE_POLL_SECONDS;
         if (!sessionPresent) {
             createdSession = true;
             // The broker may have restarted with other settings.
@@ -97,44 +131,134 @@ public final class BrokerDropWatch {
             isMosquitto = false;
             connectedSeconds = 0;
         }
+        if (wasEmqx() && isPersistent()) {
+            // An earlier release, or an interrupted first connection, may have left the subscription.
+            if (sessionPresent) {
+                unsubscribe(subscribed, List.of(EMQX_COUNTERS.value()), () -> {});
+            }
+            readEmqxCounters();
+        }
         if (isEnabled()) {
-            requests.begin(connection, this::needsRequest);
+            requests.begin(subscribed, this::needsRequest);
         }
     }
 
-    /** A second subscription to a topic that the bridge forwards would duplicate its messages. */
+    private boolean isPersistent() {
+        return !source.sessionExpiry().isZero();
+    }
+
+    private boolean wasEmqx() {
+        return source.profile() == Profile.EMQX || baselines.hasNodes(subscription.targetClientId());
+    }
+
+    private boolean hasMosquittoCounter() {
+        return isMosquitto || TOPIC.equals(counterFilter);
+    }
+
+    /** The bridge's own subscription delivers such a topic, and a second one would duplicate its messages. */
+    private boolean isForwarded(String filter) {
+        return subscription.wanted().filter().overlaps(TopicFilters.of(filter));
+    }
+
     private boolean needsRequest(String filter) {
-        if (subscription.wanted().filter().overlaps(TopicFilters.of(filter))) {
+        if (isForwarded(filter) || (isPersistent() && wasEmqx() && filter.equals(EMQX_COUNTERS.value()))) {
             return false;
         }
         if (isObservable()) {
-            return filter.equals(Objects.requireNonNullElse(counterFilter, TOPIC));
+            return !isPersistent() && filter.equals(Objects.requireNonNullElse(counterFilter, TOPIC));
         }
-        return !resumed || !requests.isGranted(filter);
+        return !unsubscribed && (!resumed || !requests.isGranted(filter));
+    }
+
+    private void unsubscribe(SubscribingConnection from, List<String> filters, Runnable done) {
+        List<String> own =
+                filters.stream().filter(filter -> !isForwarded(filter)).toList();
+        if (!own.isEmpty()) {
+            // After a refusal, the next connection tries again.
+            from.unsubscribe(own, refusal -> runtime.loop().execute(done));
+        }
+    }
+
+    private void readEmqxCounters() {
+        if (!isEnabled() || connection == null || isForwarded(EMQX_COUNTERS.value())) {
+            return;
+        }
+        if (emqxReader == null) {
+            emqxReader = new DropCounterConnection(
+                    subscription,
+                    EMQX_COUNTERS.value(),
+                    runtime,
+                    counter -> observe(counter.topic(), counter.payload(), receivedAtCheck));
+        }
+        emqxReader.start();
     }
 
     public void disconnected(RemoteException reason) {
         requests.disconnected(reason);
+        connection = null;
+        if (emqxReader != null) {
+            emqxReader.sourceDisconnected();
+        }
+    }
+
+    /** The session has stopped, or is being drained. */
+    public void stop() {
+        connection = null;
+        if (emqxReader != null) {
+            emqxReader.stop();
+        }
     }
 
     /** Call it once a second while connected. */
     public void check(long received) {
         // A full queue drains at once, but may span two checks.
         hadBurst |= received - receivedAtCheck >= DEFAULT_BROKER_QUEUE / 2;
+        idleSeconds = received == receivedAtCheck ? Math.min(idleSeconds + 1, MAX_IDLE_POLL_SECONDS) : 0;
         receivedAtCheck = received;
         connectedSeconds = Math.min(connectedSeconds + 1, COUNTER_TIMEOUT_SECONDS);
+        pollIfDue();
+        secondsSinceCounter = Math.min(secondsSinceCounter + 1, COUNTER_TIMEOUT_SECONDS);
+        boolean readerFails = emqxReader != null && emqxReader.isFailing() && !hasMosquittoCounter();
+        if (readerFails && secondsSinceCounter == COUNTER_TIMEOUT_SECONDS) {
+            counterFilter = null;
+        }
         if (isObservable()) {
             monitor.clear(Kind.LOSS_UNOBSERVABLE);
-        } else if (requests.areAllDenied() || connectedSeconds == COUNTER_TIMEOUT_SECONDS) {
+        } else if (readerFails || requests.areAllDenied() || connectedSeconds == COUNTER_TIMEOUT_SECONDS) {
             monitor.lossUnobservable(
                     "loss at " + source.called() + " cannot be observed, because no drop counter can be read",
                     howToObserve());
         }
     }
 
+    /** Both requests leave together, so that hardly any disconnect can come between them. */
+    private void pollIfDue() {
+        SubscribingConnection polled = connection;
+        secondsSincePoll = Math.min(secondsSincePoll + 1, REMOTE_POLL_SECONDS);
+        if (polled == null
+                || polling
+                || !isPersistent()
+                || !hasMosquittoCounter()
+                || isForwarded(TOPIC)
+                || idleSeconds == MAX_IDLE_POLL_SECONDS
+                || secondsSincePoll < (source.isLocal() ? LOCAL_POLL_SECONDS : REMOTE_POLL_SECONDS)) {
+            return;
+        }
+        polling = true;
+        secondsSincePoll = 0;
+        polled.execute(() -> {
+            polled.subscribe(TOPIC, 0, Qos.AT_MOST_ONCE, SEND_RETAINED, suback -> {});
+            unsubscribe(polled, List.of(TOPIC), () -> polling &= polled != connection);
+        });
+    }
+
     private String howToObserve() {
         if (isHosted()) {
             return "Monitor dropped messages in the provider's metrics";
+        }
+        if (emqxReader != null && emqxReader.isImpossible()) {
+            return "EMQX's counter needs a second client ID, which this broker or " + source.key()
+                    + ".clientid rules out. Monitor the broker's own metrics";
         }
         return "With mosquitto or EMQX, " + (isEnabled() ? "" : "set " + source.key() + ".watch_drops = true and ")
                 + "allow this service to read $SYS/#. Otherwise monitor the broker's own metrics";
@@ -142,13 +266,27 @@ public final class BrokerDropWatch {
 
     /** @param received the messages that this session has received so far */
     public void observe(String topic, byte[] payload, long received) {
-        if (!isEnabled()) {
+        if (isEnabled()) {
+            record(topic, payload, received);
+        }
+        if (connection == null || unsubscribed || !isPersistent() || (isEnabled() && !isObservable())) {
             return;
         }
+        unsubscribed = true;
+        unsubscribe(connection, List.of(TOPIC, EMQX_COUNTERS.value(), VERSION_TOPIC), () -> {});
+        if (!hasMosquittoCounter()) {
+            readEmqxCounters();
+        } else if (emqxReader != null) {
+            emqxReader.stop();
+        }
+    }
+
+    private void record(String topic, byte[] payload, long received) {
         String text = new String(payload, StandardCharsets.US_ASCII).strip();
         if (topic.equals(VERSION_TOPIC)) {
             isMosquitto = text.startsWith("mosquitto") && requests.isGranted(TOPIC);
         } else if (DropBaselines.COUNT.matcher(text).matches()) {
+            secondsSinceCounter = 0;
             boolean emqx = !topic.equals(TOPIC);
             counterFilter = emqx ? EMQX_COUNTERS.value() : TOPIC;
             compare(emqx ? topic.split("/", -1)[2] : "", Long.parseLong(text), received);
@@ -181,13 +319,19 @@ public final class BrokerDropWatch {
 
     private void report(long dropped, boolean degraded, String when) {
         if (dropped > 0) {
-            String remedy = TOPIC.equals(counterFilter)
+            boolean mosquitto = TOPIC.equals(counterFilter);
+            String remedy = mosquitto
                     ? "Raise max_queued_messages"
                     : "Raise mqtt.max_mqueue_len and set force_shutdown.enable = false, or enable durable_sessions,";
             monitor.warn(
                     Kind.BROKER_DROPS,
-                    degraded,
-                    "%s dropped %d messages%s (counted over all its clients)".formatted(source.called(), dropped, when),
+                    degraded && !subscription.readsBrokerQueues(),
+                    "%s dropped %d messages%s (counted over all its clients), probably at its limit %s"
+                            .formatted(
+                                    source.called(),
+                                    dropped,
+                                    when,
+                                    mosquitto ? "max_queued_messages" : "mqtt.max_mqueue_len"),
                     "%s at the broker. If its log names only other clients, set %s.watch_drops = false"
                             .formatted(remedy, source.key()));
         }

@@ -24,7 +24,15 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         monitor.clear(Kind.CREDENTIALS_REFUSED);
         monitor.clear(Kind.CERTIFICATE_UNTRUSTED);
         BrokerSettings source = subscription.source();
-        if (sessionExpected && !source.sessionExpiry().isZero() && !connack.sessionPresent()) {
+        boolean sessionLost = sessionExpected && !source.sessionExpiry().isZero() && !connack.sessionPresent();
+        if (sessionLost && subscription.readsBrokerQueues()) {
+            monitor.warn(
+                    Kind.SESSION_LOST,
+                    false,
+                    "%s no longer has the session '%s'; a durable queue of the broker keeps its messages nevertheless"
+                            .formatted(source.called(), Printable.of(subscription.wireClientId())),
+                    "No action is needed if EMQX has mq.enable = true, and the queue is not a last-value queue");
+        } else if (sessionLost) {
             monitor.countLostSession();
             monitor.warn(
                     Kind.SESSION_LOST,
@@ -95,12 +103,20 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     }
 
     public void resumeIsSlow(Duration waited) {
+        resuming("has resumed the session, but sent no SUBACK", waited);
+    }
+
+    public void connackIsSlow(Duration waited) {
+        resuming("has accepted the connection, but sent no CONNACK", waited);
+    }
+
+    private void resuming(String silence, Duration waited) {
         BrokerSettings source = subscription.source();
         monitor.warn(
                 Kind.SESSION_RESUMING,
                 false,
-                "%s has resumed the session, but sent no SUBACK for over %d s; it may be loading a large backlog"
-                        .formatted(source.called(), waited.toSeconds()),
+                "%s %s for over %d s; it may be loading a large backlog"
+                        .formatted(source.called(), silence, waited.toSeconds()),
                 "Do not restart or reconfigure, because EMQX destroys a busy session on a new connection. The wait ends after twice %s.keepalive_s of silence"
                         .formatted(source.key()));
     }

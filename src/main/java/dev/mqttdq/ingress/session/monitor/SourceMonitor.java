@@ -5,8 +5,10 @@ import dev.mqttdq.message.Labelled;
 import dev.mqttdq.message.Printable;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +32,7 @@ public final class SourceMonitor {
         BROKER_DROPS(true),
         BROKER_QUEUE_FULL(true),
         MESSAGE_DISCARDED(true),
+        PUBLISHERS_BLOCKED(false),
         CLIENT_REFUSED(false),
         BATCH_LOST(true),
         RECEIPT_FAILED(true),
@@ -49,11 +52,20 @@ public final class SourceMonitor {
         }
     }
 
+    private static final Set<Kind> LOSSES = EnumSet.of(
+            Kind.SITE_CONFLICT,
+            Kind.SESSION_LOST,
+            Kind.BROKER_DROPS,
+            Kind.BROKER_QUEUE_FULL,
+            Kind.MESSAGE_DISCARDED,
+            Kind.BATCH_LOST);
+
     private record Raised(SourceWarning warning, long atNanos) {}
 
     private final String name;
     private final LongSupplier nanoTime;
     private final Map<Kind, Raised> raised = new EnumMap<>(Kind.class);
+    private final Map<Kind, RepeatedWarning> eventWarnings = new EnumMap<>(Kind.class);
     private final RepeatedWarning batchWarnings;
     private final RepeatedWarning echoWarnings;
     private long sessionsLost;
@@ -113,7 +125,12 @@ public final class SourceMonitor {
     /** Shows a warning, and logs it unless it is an unchanged condition. */
     public synchronized void warn(Kind kind, boolean degraded, String message, String advice) {
         Raised before = raised.get(kind);
-        if (kind.event || before == null || !before.warning.message().equals(message)) {
+        if (kind.event) {
+            eventWarnings
+                    .computeIfAbsent(kind, any -> new RepeatedWarning(nanoTime))
+                    .warn(suppressed ->
+                            log.warn("{}: {}. {}{}", name, message, advice, RepeatedWarning.suppressed(suppressed)));
+        } else if (before == null || !before.warning.message().equals(message)) {
             log.warn("{}: {}. {}", name, message, advice);
         }
         show(kind, degraded, message, advice);
@@ -140,6 +157,21 @@ public final class SourceMonitor {
             clear(Kind.CLIENT_REFUSED);
         } else {
             raised.put(Kind.CLIENT_REFUSED, new Raised(refusal, nanoTime.getAsLong()));
+        }
+    }
+
+    /** @param fullBridge holds up publishers that also publish to this bridge or queue; null if none does */
+    public void publishersBlockedBy(@Nullable String fullBridge) {
+        if (fullBridge == null) {
+            clear(Kind.PUBLISHERS_BLOCKED);
+        } else {
+            show(
+                    Kind.PUBLISHERS_BLOCKED,
+                    true,
+                    "bridge " + fullBridge
+                            + " is full and has queue.when_full = wait, which holds up the topics that both receive",
+                    "Restore delivery at bridge " + fullBridge
+                            + ", raise its queue.max_total_bytes, or remove its queue.when_full");
         }
     }
 
@@ -201,7 +233,9 @@ public final class SourceMonitor {
     }
 
     private synchronized void show(Kind kind, boolean degraded, String message, String advice) {
-        raised.put(kind, new Raised(new SourceWarning(kind.label(), message, advice, degraded), nanoTime.getAsLong()));
+        SourceWarning warning =
+                new SourceWarning(kind.label(), message, advice, degraded, degraded && LOSSES.contains(kind));
+        raised.put(kind, new Raised(warning, nanoTime.getAsLong()));
     }
 
     synchronized boolean isActive(Kind kind) {

@@ -7,8 +7,13 @@ package dev.mqttdq.ingress.session.monitor;
  * @param message What was observed
  * @param advice The remedy
  * @param degraded Whether it prevents the status ok
+ * @param lost Whether messages were lost, certainly or probably
  */
-public record SourceWarning(String kind, String message, String advice, boolean degraded) {
+public record SourceWarning(String kind, String message, String advice, boolean degraded, boolean lost) {
+
+    public SourceWarning(String kind, String message, String advice, boolean degraded) {
+        this(kind, message, advice, degraded, false);
+    }
 
     public boolean reportsClientIdConflict() {
         return kind.equals(SourceMonitor.Kind.CLIENT_ID_CONFLICT.label());

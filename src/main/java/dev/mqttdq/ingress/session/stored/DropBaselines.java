@@ -45,6 +45,11 @@ public final class DropBaselines {
         return count != null && COUNT.matcher(count).matches() ? Long.parseLong(count) : UNKNOWN;
     }
 
+    /** Whether the session has read a counter of a broker that has one on each node. */
+    public boolean hasNodes(String clientId) {
+        return nodeKeys(clientId).findAny().isPresent();
+    }
+
     public void put(String clientId, String node, long count) {
         if (get(clientId, node) == UNKNOWN) {
             // Node names can change with each restart of a container.

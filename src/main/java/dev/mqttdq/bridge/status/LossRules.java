@@ -1,0 +1,78 @@
+package dev.mqttdq.bridge.status;
+
+import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
+import dev.mqttdq.ingress.direct.ClientProblems;
+import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import org.jspecify.annotations.Nullable;
+
+/** Describes a bridge's recent message loss, which the status names ahead of any other problem. */
+final class LossRules {
+
+    private static final String LOSING = "Messages are being lost: ";
+
+    /** @param warning null if the bridge itself has dropped the messages */
+    record Loss(String sentence, String advice, @Nullable SourceWarning warning) {}
+
+    private LossRules() {}
+
+    /** Null if no message was lost recently. A dead letter that is kept is no loss. */
+    static @Nullable Loss of(BridgeSnapshot bridge) {
+        if (!bridge.enabled()) {
+            return null;
+        }
+        LossReport report = bridge.losses();
+        Losing losing = report.losing();
+        if (losing != null && !Losses.makesDeadLetters(losing.reason())) {
+            return dropped(losing.reason());
+        }
+        if (losing != null && report.deadLetters() == 0 && report.lastDeadLetter() != null) {
+            return new Loss(
+                    LOSING + losing.reason() + " (they cannot be delivered, and queue.dead_letter_bytes keeps none)",
+                    "Fix the cause that the log names, and raise queue.dead_letter_bytes",
+                    null);
+        }
+        return bridge.sourceReport().warnings().stream()
+                .filter(SourceWarning::lost)
+                .findFirst()
+                .map(LossRules::atSource)
+                .orElse(null);
+    }
+
+    private static Loss atSource(SourceWarning warning) {
+        String start = ClientProblems.isRefusal(warning) ? LOSING : "Possible message loss at the source: ";
+        return new Loss(start + warning.message(), warning.advice(), warning);
+    }
+
+    /** The reason is a label, because a newer peer may send one that this release does not know. */
+    private static Loss dropped(String reason) {
+        return switch (reason) {
+            case "overflow" ->
+                dropped(
+                        reason,
+                        "the queue has reached queue.max_total_bytes, so its oldest messages are dropped",
+                        "Raise queue.max_total_bytes, or restore or speed up delivery to the remote");
+            case "too_large" ->
+                dropped(
+                        reason,
+                        "they exceed the source's max_packet_size or the heap's limit",
+                        "Raise max_packet_size or the heap size, or send smaller messages");
+            case "loop" ->
+                dropped(reason, "they have reached max_hops", "Remove the loop between the bridges, or raise max_hops");
+            case "corrupt" ->
+                dropped(
+                        reason,
+                        "a file in queue.base_dir is damaged",
+                        "Check the log for the lost messages, and the volume for faults");
+            case "unmatched" ->
+                dropped(
+                        reason,
+                        "the source delivers topics that filter_topic does not match",
+                        "Check the topics in the log, and whether the source rewrites them");
+            default -> dropped(reason, "the log names their topics", "Check drop_by_reason and the log");
+        };
+    }
+
+    private static Loss dropped(String reason, String cause, String advice) {
+        return new Loss(LOSING + reason + " (" + cause + ")", advice, null);
+    }
+}

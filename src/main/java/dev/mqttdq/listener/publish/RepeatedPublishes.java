@@ -1,0 +1,75 @@
+package dev.mqttdq.listener.publish;
+
+import dev.mqttdq.listener.publish.Publication.Outcome;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.packet.InboundPublish;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognizes the messages that a client sends again: with QoS 2 until their PUBREL, and with QoS 1 while they wait for
+ * storage. Topic and payload are compared too, so that a client that has lost its state and reuses a packet ID loses
+ * nothing. Confined to the listener's thread.
+ */
+public final class RepeatedPublishes {
+
+    private record Original(long checksum, int connection, Publication publication) {}
+
+    private final int capacity;
+
+    /** Both by packet ID, oldest first. */
+    private final Map<Integer, Original> unreleased = new LinkedHashMap<>(2);
+
+    private final Map<Integer, Original> unstored = new LinkedHashMap<>(2);
+    private int connection;
+
+    /** @param capacity beyond it the oldest are forgotten, which can only cause a duplicate */
+    public RepeatedPublishes(int capacity) {
+        this.capacity = capacity;
+    }
+
+    /** Null unless this packet repeats a message that is being stored, or with QoS 2 is stored. */
+    public @Nullable Publication original(InboundPublish publish) {
+        boolean qos2 = publish.qos() == Qos.EXACTLY_ONCE;
+        Original known = (qos2 ? unreleased : unstored).get(publish.packetId());
+        if (known == null) {
+            return null;
+        }
+        boolean mayRepeat = qos2
+                ? (publish.duplicate() || known.connection == connection) && known.publication.isPendingOrAccepted()
+                : publish.duplicate() && known.publication.outcome() == Outcome.PENDING;
+        return mayRepeat && known.checksum == publish.checksum() ? known.publication : null;
+    }
+
+    /** Takes a QoS 1 or 2 message that is no repeat. */
+    public void add(InboundPublish publish, Publication publication) {
+        Map<Integer, Original> originals = publish.qos() == Qos.EXACTLY_ONCE ? unreleased : unstored;
+        originals.remove(publish.packetId());
+        originals.put(publish.packetId(), new Original(publish.checksum(), connection, publication));
+        if (originals.size() > capacity) {
+            originals.remove(originals.keySet().iterator().next());
+        }
+    }
+
+    /** Frees the oldest QoS 1 messages that have their outcome. */
+    public void forgetStored() {
+        Iterator<Original> oldestFirst = unstored.values().iterator();
+        while (oldestFirst.hasNext() && oldestFirst.next().publication.outcome() != Outcome.PENDING) {
+            oldestFirst.remove();
+        }
+    }
+
+    public void release(int packetId) {
+        unreleased.remove(packetId);
+    }
+
+    /** A message that waits for storage outlasts the MQTT session, and so do its repeats. */
+    public void connected(boolean resumed) {
+        connection++;
+        if (!resumed) {
+            unreleased.clear();
+        }
+    }
+}

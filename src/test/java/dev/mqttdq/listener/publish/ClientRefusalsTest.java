@@ -1,0 +1,45 @@
+package dev.mqttdq.listener.publish;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.ingress.direct.ClientProblems;
+import dev.mqttdq.response.ListenerView.LastRefusal;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** A device that is refused all the time, also under changing client IDs, hides no other. */
+@ExtendWith(OutputCaptureExtension.class)
+class ClientRefusalsTest {
+
+    @Test
+    void anotherClientIsLoggedAtOnceAndTheLogStaysBounded(CapturedOutput output) {
+        ClientReports reports = new ClientReports(new ClientProblems(), new SimpleMeterRegistry(), () -> 0);
+        for (int i = 0; i < 1_000; i++) {
+            reports.refusedPublish("stolen/" + i, "stolen", "flood/1", PublishRefusal.LOCKED_OUT, true);
+        }
+
+        reports.refusedPublish("pump/7", "pump", "typo/1", PublishRefusal.NO_RULE, false);
+
+        assertThat(output.getOut()).contains("typo/1 from pump/7");
+        assertThat(output.getOut().lines().filter(line -> line.contains("flood/1")))
+                .hasSizeLessThan(10);
+    }
+
+    @Test
+    void theListKeepsTheRefusalsOfOthers() {
+        RecentRefusals recent = new RecentRefusals();
+        for (int i = 0; i < 5; i++) {
+            recent.add(new LastRefusal(Instant.EPOCH, "7", "pump", "typo/" + i, "denied"));
+        }
+
+        for (int i = 0; i < 1_000; i++) {
+            recent.add(new LastRefusal(Instant.EPOCH, "id-" + i, "stolen", "a", "denied"));
+        }
+
+        assertThat(recent.all()).hasSize(30).extracting(LastRefusal::topic).endsWith("typo/4", "typo/3", "typo/2");
+    }
+}
