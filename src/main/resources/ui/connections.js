@@ -9,11 +9,11 @@ import {useLive} from './live.js';
 /**
  * @typedef {{clientid: string, username?: string, address: string, since: string, published: number, publish_rate: number,
  *     consumed: number, consume_rate: number, unstored: number, throttled: boolean, subscriptions: string[],
- *     last_refusal?: Refusal}} Connection
+ *     last_refusal?: Refusal, refused: number}} Connection
  */
 /**
  * @typedef {{port?: number, problem?: string, connection_count: number, refused_publishes: number, last_refusal?: Refusal,
- *     connections: Connection[], tls_port?: number, refused_logins: RefusedLogin[]}} Listener
+ *     connections: Connection[], tls_port?: number, refused_logins: RefusedLogin[], recent_refusals: Refusal[]}} Listener
  */
 /** @typedef {{at: string, username?: string, address: string, reason: string, count: number}} RefusedLogin */
 
@@ -48,6 +48,7 @@ export function Connections() {
       ${port && html`<p class="muted">Port ${portsOf(listener)}: ${some(all, 'connection')}, ${some(listener.refused_publishes, 'refused message')}</p>`}
       ${refusal && html`<${LastRefusal} refusal=${refusal} />`}
     </section>
+    ${listener.recent_refusals.length > 1 && html`<${RecentRefusals} refusals=${listener.recent_refusals} />`}
     ${listener.refused_logins.length > 0 && html`<${RefusedLogins} logins=${listener.refused_logins} />`}
     ${port && html`
       <div class="filters">
@@ -82,8 +83,26 @@ function Client({connection}) {
         <td class="amount optional">${count(connection.consumed)} <span class="muted">(${rate(connection.consume_rate)}/s)</span></td>
         <td class="optional">${connection.subscriptions.join(', ')}</td>
       </tr>
-      ${refusal && html`<tr><td colspan="3" class="refusal">${moment(refusal.at)}, ${refusal.topic && `${refusal.topic}: `}${refusal.reason}</td></tr>`}
+      ${refusal && html`<tr><td colspan="3" class="refusal">${moment(refusal.at)}, ${refusal.topic && `${refusal.topic}: `}${refusal.reason}${
+        connection.refused > 0 && ` (${some(connection.refused, 'refused message')})`}</td></tr>`}
     </tbody>`;
+}
+
+/** @param {{refusals: Refusal[]}} props */
+function RecentRefusals({refusals}) {
+  const [initiallyOpen] = useState(refusals.length <= 5);
+  return html`
+    <details class="card settings logins" open=${initiallyOpen}>
+      <summary><h2>Recent refusals</h2> <span class="muted">up to three of each client</span></summary>
+      <table class="compact" aria-label="Recent refusals">
+        <thead><tr><th>Client ID</th><th>User</th><th>Refusal</th><th class="optional">Latest</th></tr></thead>
+        ${refusals.map(({at, clientid, username, topic, reason}) => html`
+          <tbody><tr>
+            <td>${clientid}</td><td>${username ?? 'anonymous'}</td><td>${topic && `${topic}: `}${reason}</td>
+            <td class="optional">${moment(at)}</td>
+          </tr></tbody>`)}
+      </table>
+    </details>`;
 }
 
 /** @param {{logins: RefusedLogin[]}} props */

@@ -71,6 +71,13 @@ final class ConnectionsCommand implements Runnable {
         terminal.table(
                 List.of("CLIENT", "USER", "ADDRESS", "IN/S", "OUT/S", "UNSTORED", "SUBSCRIPTIONS", "LAST-REFUSAL"),
                 listener.connections().stream().map(ConnectionsCommand::row));
+        List<ListenerView.LastRefusal> recent = Objects.requireNonNullElse(listener.recentRefusals(), List.of());
+        if (recent.size() > 1) {
+            terminal.out().printf("%nRecent refusals:%n");
+            terminal.table(
+                    List.of("CLIENT", "USER", "REFUSAL"),
+                    recent.stream().map(one -> Formats.cells(one.clientid(), one.username(), describe(one))));
+        }
         List<ListenerView.RefusedLogin> refused = Objects.requireNonNullElse(listener.refusedLogins(), List.of());
         if (!refused.isEmpty()) {
             terminal.out().printf("%nRefused logins:%n");

@@ -110,19 +110,21 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
 
     ListenerView.Connection view() {
         long now = context.loop().nanoTime();
+        MessageRate refused = publishes.refused();
         return new ListenerView.Connection(
                 name.clientId(),
                 name.username(),
                 NetUtil.toSocketAddressString((InetSocketAddress) channel.remoteAddress()),
                 since,
-                published.total(),
-                published.perSecond(now),
+                Math.max(0, published.total() - refused.total()),
+                Math.max(0, Math.round(10 * (published.perSecond(now) - refused.perSecond(now))) / 10.0),
                 consumed.total(),
                 consumed.perSecond(now),
                 session.publishes().unstored(),
                 publishes.isPaused(),
                 List.copyOf(session.subscriptions().keySet()),
-                session.lastRefusal());
+                session.lastRefusal(),
+                refused.total());
     }
 
     @Override

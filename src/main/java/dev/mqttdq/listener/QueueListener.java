@@ -211,7 +211,8 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
                         .limit(limit)
                         .toList(),
                 ports.state().port(Endpoint::tls),
-                context.reports().refusedLogins());
+                context.reports().refusedLogins(),
+                context.clients().recentRefusals().all());
     }
 
     /** Whether the first attempt to apply the settings has finished, successfully or not. */

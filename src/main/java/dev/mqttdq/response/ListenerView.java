@@ -18,6 +18,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param connections By user name and client ID
  * @param tlsPort Absent without TLS; the same as port if there is no plain port
  * @param refusedLogins The latest 20 that differ in user, address or reason, newest first
+ * @param recentRefusals Up to 30 refused messages and subscriptions, at most three of each client, newest first
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -29,7 +30,8 @@ public record ListenerView(
         @Nullable LastRefusal lastRefusal,
         List<Connection> connections,
         @Nullable Integer tlsPort,
-        @Nullable List<RefusedLogin> refusedLogins) {
+        @Nullable List<RefusedLogin> refusedLogins,
+        @Nullable List<LastRefusal> recentRefusals) {
 
     /**
      * @param at Of the latest attempt
@@ -41,12 +43,13 @@ public record ListenerView(
 
     /**
      * @param username Absent for an anonymous client
-     * @param published Messages received on this connection
+     * @param published Messages received on this connection, without the refused ones
      * @param publishRate Per second, over the last ten seconds
      * @param consumed Deliveries that it has acknowledged or rejected
      * @param consumeRate Per second, over the last ten seconds
      * @param unstored Its messages that wait for storage
      * @param throttled Whether backpressure pauses reading
+     * @param refused Messages of this connection that were not stored
      */
     @JsonNaming(SnakeCaseStrategy.class)
     @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -62,7 +65,8 @@ public record ListenerView(
             int unstored,
             boolean throttled,
             List<String> subscriptions,
-            @Nullable LastRefusal lastRefusal) {}
+            @Nullable LastRefusal lastRefusal,
+            long refused) {}
 
     /**
      * @param username Absent for an anonymous client

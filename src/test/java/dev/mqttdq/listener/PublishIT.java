@@ -122,6 +122,11 @@ class PublishIT {
                     assertThat(warning.lost() && warning.degraded()).isTrue();
                 });
         assertThat(fixture.count("unintended_refusals")).isOne();
+        assertThat(connection("device").published()).isZero();
+        assertThat(connection("device").refused()).isEqualTo(2);
+        assertThat(fixture.listener().view("", 1).recentRefusals())
+                .extracting(ListenerView.LastRefusal::topic)
+                .containsExactly("$typo", "a/secret/1");
     }
 
     @Test
