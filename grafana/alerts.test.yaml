@@ -561,8 +561,10 @@ tests:
     interval: 1m
     input_series:
       - series: mqtt_dq_listener_refused_publishes_total{instance="a", reason="denied"}
+        values: 0+1x80
+      - series: mqtt_dq_listener_unintended_refusals_total{instance="a"}
         values: 0x66 1x10
-      - series: mqtt_dq_listener_refused_publishes_total{instance="b", reason="denied"}
+      - series: mqtt_dq_listener_unintended_refusals_total{instance="b"}
         values: 0+1x80
       - series: mqtt_dq_orphaned_queues{instance="a"}
         values: 0x80

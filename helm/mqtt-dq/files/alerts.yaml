@@ -314,7 +314,7 @@ groups:
           runbook: docs/operations/alerts.md#mqttdqlistenerfull
 
       - alert: MqttDqListenerRefusesPublishes
-        expr: sum without (reason) (increase(mqtt_dq_listener_refused_publishes_total[5m])) > 0
+        expr: increase(mqtt_dq_listener_unintended_refusals_total[5m]) > 0
         for: 10m
         labels:
           severity: warning
