@@ -1,0 +1,88 @@
+package dev.mqttdq.host;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import javax.management.NotificationEmitter;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.stereotype.Component;
+
+/**
+ * Lets the heap of a small machine grow during heavy traffic, and shrinks it afterwards. The launcher keeps that heap
+ * barely larger than its content. Messages in flight outlive the young generation, so a backlog would otherwise cause
+ * a full collection every few megabytes. The maximum heap size does not change. Thread-safe.
+ */
+@Component
+@ConditionalOnBooleanProperty("launcher.elastic-heap")
+final class ElasticHeap {
+
+    /** Full collections that are closer together take about a tenth of a processor. */
+    private static final Duration BUSY_INTERVAL = Duration.ofSeconds(2);
+
+    private static final Duration QUIET_PERIOD = Duration.ofMinutes(1);
+
+    private final LongSupplier nanoTime;
+    private final Consumer<Boolean> resize;
+    private long lastCollection;
+    private boolean expanded;
+
+    @Autowired
+    ElasticHeap(LongSupplier nanoTime) {
+        this(nanoTime, ElasticHeap::resize);
+    }
+
+    /** @param resize receives true to expand the heap, and false to shrink it */
+    ElasticHeap(LongSupplier nanoTime, Consumer<Boolean> resize) {
+        this.nanoTime = nanoTime;
+        this.resize = resize;
+        lastCollection = nanoTime.getAsLong() - BUSY_INTERVAL.toNanos();
+    }
+
+    /** The full collections of the start say nothing about the traffic. */
+    @EventListener(ApplicationReadyEvent.class)
+    void start() {
+        for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
+            if (collector.getName().equals("MarkSweepCompact") && collector instanceof NotificationEmitter emitter) {
+                emitter.addNotificationListener((notification, handback) -> fullCollectionEnded(), null, null);
+            }
+        }
+    }
+
+    synchronized void fullCollectionEnded() {
+        long now = nanoTime.getAsLong();
+        if (!expanded && now - lastCollection < BUSY_INTERVAL.toNanos()) {
+            expanded = true;
+            resize.accept(true);
+        }
+        lastCollection = now;
+    }
+
+    @Scheduled(fixedDelay = 10_000)
+    synchronized void shrinkIfQuiet() {
+        if (expanded && nanoTime.getAsLong() - lastCollection >= QUIET_PERIOD.toNanos()) {
+            expanded = false;
+            resize.accept(false);
+        }
+    }
+
+    /** The JVM applies the ratios at a full collection, and rejects a minimum above the maximum. */
+    private static void resize(boolean expand) {
+        HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+        if (expand) {
+            jvm.setVMOption("MaxHeapFreeRatio", "80");
+            jvm.setVMOption("MinHeapFreeRatio", "65");
+        } else {
+            // As in packaging/mqtt-dq.
+            jvm.setVMOption("MinHeapFreeRatio", "10");
+            jvm.setVMOption("MaxHeapFreeRatio", "20");
+            System.gc();
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package dev.mqttdq.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class ElasticHeapTest {
+
+    private long seconds;
+    private final List<Boolean> expansions = new ArrayList<>();
+    private final ElasticHeap heap = new ElasticHeap(() -> TimeUnit.SECONDS.toNanos(seconds), expansions::add);
+
+    @Test
+    void staysSmallWhileFullCollectionsAreRare() {
+        collectAt(0, 5, 10);
+        checkAt(100);
+
+        assertThat(expansions).isEmpty();
+    }
+
+    @Test
+    void expandsOnceAndShrinksAfterAQuietMinute() {
+        collectAt(10, 11, 12, 50);
+        checkAt(100);
+        assertThat(expansions).containsExactly(true);
+
+        checkAt(110);
+        // Shrinking is a full collection itself.
+        collectAt(110);
+        checkAt(200);
+        assertThat(expansions).containsExactly(true, false);
+    }
+
+    private void collectAt(long... times) {
+        for (long time : times) {
+            seconds = time;
+            heap.fullCollectionEnded();
+        }
+    }
+
+    private void checkAt(long time) {
+        seconds = time;
+        heap.shrinkIfQuiet();
+    }
+}
