@@ -3,8 +3,10 @@ package dev.mqttdq;
 import dev.mqttdq.cli.CommandLine;
 import dev.mqttdq.config.reload.ConfigMapStartup;
 import dev.mqttdq.config.source.SecretFiles;
+import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.host.ImageDataDirectory;
 import dev.mqttdq.host.JournalPriorities;
+import dev.mqttdq.mqtt.transport.NativeCrypto;
 import dev.mqttdq.startup.Phases;
 import dev.mqttdq.startup.StartStep;
 import java.security.Security;
@@ -55,6 +57,11 @@ public class MqttDqApplication {
             Security.setProperty("networkaddress.cache.negative.ttl", "0");
             SpringApplication application = new SpringApplication(MqttDqApplication.class);
             application.addListeners(new ConfigMapStartup(), new ImageDataDirectory(), new JournalPriorities());
+            application.addInitializers(context -> {
+                if (ServiceProperties.of(context.getEnvironment()).nativeCrypto()) {
+                    NativeCrypto.OF_PROCESS.enable();
+                }
+            });
             application.setApplicationContextFactory(new ServiceContext.Factory());
             application.run(args);
         }

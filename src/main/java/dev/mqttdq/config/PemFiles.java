@@ -6,8 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -27,6 +29,8 @@ public final class PemFiles {
                     + "|.*\\.(crt|pem|cer)[._-]\\d[\\d._T-]*");
 
     private static final Pattern OTHER_PEM = Pattern.compile("-----BEGIN [A-Z0-9 ]*(KEY|CRL|REQUEST|PARAMETERS)-----");
+    private static final Pattern SIGNING_REQUEST =
+            Pattern.compile("-----BEGIN (NEW )?CERTIFICATE REQUEST-----[^-]*+-----END[A-Z ]*+-----");
     private static final Pattern CERTIFICATE_NAME = Pattern.compile("(?i).*\\.(crt|pem|cer|der|\\d)");
 
     private PemFiles() {}
@@ -105,7 +109,51 @@ public final class PemFiles {
         }
     }
 
-    private static List<X509Certificate> parse(String text) {
-        return Objects.requireNonNull(PemContent.of(text)).getCertificates();
+    /** @throws IllegalStateException if the text has no certificate, or a damaged one */
+    public static List<X509Certificate> parse(String text) {
+        // Spring would parse a signing request as a certificate.
+        String rest = SIGNING_REQUEST.matcher(text).replaceAll("");
+        if (!rest.equals(text) && !rest.contains("CERTIFICATE-")) {
+            throw new IllegalStateException(
+                    "it is a certificate signing request, not a certificate; have the CA sign it");
+        }
+        return Objects.requireNonNull(PemContent.of(rest)).getCertificates();
+    }
+
+    /**
+     * The first certificate, followed by its issuers in order. Like OpenSSL, this accepts any order, and repeated or
+     * unrelated certificates. Java's key stores reject those.
+     */
+    public static List<X509Certificate> chain(String text) {
+        List<X509Certificate> remaining = new ArrayList<>(new LinkedHashSet<>(parse(text)));
+        List<X509Certificate> chain = new ArrayList<>(List.of(remaining.remove(0)));
+        while (true) {
+            X509Certificate last = chain.get(chain.size() - 1);
+            List<X509Certificate> named = remaining.stream()
+                    .filter(other -> other.getSubjectX500Principal().equals(last.getIssuerX500Principal()))
+                    .toList();
+            if (named.isEmpty()) {
+                return chain;
+            }
+            X509Certificate issuer = named.stream()
+                    .filter(other -> named.size() == 1 || isIssuer(other, last))
+                    .findFirst()
+                    .orElse(named.get(0));
+            remaining.remove(issuer);
+            chain.add(issuer);
+        }
+    }
+
+    static boolean isIssuer(X509Certificate authority, X509Certificate certificate) {
+        if (!authority.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())) {
+            return false;
+        }
+        try {
+            certificate.verify(authority.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException e) {
+            // A renewed CA has the same name and another key.
+            return false;
+        }
     }
 }

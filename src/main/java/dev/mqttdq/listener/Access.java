@@ -51,6 +51,7 @@ final class Access {
 
         boolean concerns(ClientName client, boolean publish, FilterLevels asked) {
             return rule.publish() == publish
+                    && !rule.selectsNobody()
                     && selects(rule.username(), client.username(), client)
                     && selects(rule.clientId(), client.clientId(), client)
                     && (topics.stream().anyMatch(topic -> matches(topic, asked))

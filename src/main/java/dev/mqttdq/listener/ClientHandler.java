@@ -25,6 +25,7 @@ import io.netty.handler.codec.mqtt.MqttSubscribeMessage;
 import io.netty.handler.codec.mqtt.MqttTopicSubscription;
 import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
 import io.netty.handler.flush.FlushConsolidationHandler;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleState;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.NetUtil;
@@ -271,6 +272,24 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         if (!over && !(access.stillAdmits(name, hash) && subscriptions.areAllowed(access))) {
             disconnect(Disconnect.NOT_AUTHORIZED);
         }
+    }
+
+    /** Closes the connection if the client's certificate is revoked. */
+    void checkRevocation() {
+        SslHandler tls = channel.pipeline().get(SslHandler.class);
+        if (over || tls == null || hash != null || name.username() == null) {
+            return;
+        }
+        context.certificates().revocation(tls.engine().getSession()).ifPresent(refusal -> {
+            String reason = String.valueOf(refusal.getMessage());
+            context.reports()
+                    .revoked(
+                            name,
+                            (InetSocketAddress) channel.remoteAddress(),
+                            reason,
+                            context.clock().instant());
+            disconnect(Disconnect.NOT_AUTHORIZED);
+        });
     }
 
     void violated(Disconnect reason, String what) {

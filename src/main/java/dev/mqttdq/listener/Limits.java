@@ -9,8 +9,7 @@ import java.time.Duration;
  * @param connections maximum open connections; further ones are closed immediately
  * @param strangers maximum unauthenticated connections among them; beyond it, the oldest are closed
  * @param anonymous maximum anonymous connections; with the unauthenticated ones, they leave a share for known users
- * @param connectDeadline timeout for the TLS handshake and the CONNECT; waiting for a turn or a password check does not
- *     count
+ * @param connectDeadline timeout for the CONNECT on a port without TLS; waiting for a password check does not count
  * @param keepAlive maximum keep-alive of an MQTT 5 client, even if it requests none
  * @param packetBytes maximum size of a received packet, in bytes, except for an authenticated client's PUBLISH
  * @param clientIdLength maximum length of a client ID, in characters

@@ -4,6 +4,8 @@ import dev.mqttdq.listener.publish.ClientReports;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.listener.publish.SharedBatches;
+import dev.mqttdq.listener.transport.ClientCertificates;
+import dev.mqttdq.listener.transport.ExpiringDevices;
 import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
@@ -26,7 +28,8 @@ record ListenerContext(
         QueueSubscriptions subscriptions,
         Supplier<Access> access,
         PasswordAuthenticator logins,
-
+        ClientCertificates certificates,
+        ExpiringDevices expiring,
         Admission admission,
         UnsentBytes unsent,
         ListenerReports reports,
@@ -64,6 +67,8 @@ record ListenerContext(
                 subscriptions,
                 access,
                 logins,
+                new ClientCertificates(),
+                new ExpiringDevices(InstantSource.system(), limits.connections()),
                 new Admission(limits, reports, environment.meters(), logins::backlog),
                 new UnsentBytes(limits.allUnsentBytes()),
                 reports,

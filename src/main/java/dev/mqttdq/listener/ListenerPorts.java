@@ -137,6 +137,7 @@ final class ListenerPorts {
     List<Problem> apply(List<Endpoint> endpoints, ListenerSsl ssl) {
         List<Problem> problems = new ArrayList<>();
         TlsEngines tls = endpoints.stream().anyMatch(Endpoint::tls) ? load(ssl, problems) : null;
+        useRevocations(tls);
         List<Endpoint> usable =
                 endpoints.stream().filter(one -> tls != null || !one.tls()).toList();
         Map<Address, ListenerSocket> obsolete = new HashMap<>(open);
@@ -154,6 +155,22 @@ final class ListenerPorts {
         state = new State(ports, tls);
         closeAll(obsolete, Disconnect.ADMINISTRATIVE_ACTION);
         return problems;
+    }
+
+    /** Applies changed certificate files. May wait for the disk. */
+    void renewCertificates() {
+        TlsEngines tls = state.tls;
+        if (tls != null) {
+            tls.renew();
+            useRevocations(tls);
+        }
+    }
+
+    private void useRevocations(@Nullable TlsEngines tls) {
+        // Without TLS, the clients with certificates are about to be disconnected, and must not get in meanwhile.
+        if (tls != null && context.certificates().use(tls.revocations())) {
+            context.loop().execute(() -> context.sessions().forEachConnection(ClientHandler::checkRevocation));
+        }
     }
 
     private int serve(Endpoint endpoint, @Nullable TlsEngines tls) throws IOException {

@@ -92,6 +92,12 @@ final class ListenerReports {
         warn("login%s from %s refused: %s", username == null ? "" : " of " + username, from, reason);
     }
 
+    /** A connected client has lost its authentication. */
+    void revoked(ClientName client, InetSocketAddress from, String reason, Instant at) {
+        listRefusedLogin(client.username(), from, reason, at);
+        warn("disconnected %s: %s", client, reason);
+    }
+
     /** Also for connections that fail before their CONNECT. Repeats share one entry, and so displace no others. */
     synchronized void listRefusedLogin(@Nullable String username, InetSocketAddress from, String reason, Instant at) {
         String user = username == null ? null : Printable.of(username);

@@ -3,6 +3,7 @@ package dev.mqttdq.listener;
 import dev.mqttdq.listener.transport.DeferredTls;
 import dev.mqttdq.listener.transport.FrameSplitter;
 import dev.mqttdq.listener.transport.PacketFramer;
+import dev.mqttdq.listener.transport.ProxyHeaderCheck;
 import dev.mqttdq.listener.transport.TlsEngines;
 import dev.mqttdq.mqtt.transport.Causes;
 import dev.mqttdq.mqtt.transport.WebSocketFrames;
@@ -30,6 +31,7 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -147,8 +149,11 @@ final class ListenerSocket {
         int maxUnsent = context.limits().unsentBytes();
         channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(maxUnsent / 2, maxUnsent));
         PacketFramer framer = new PacketFramer(context.limits().packetBytes());
-        ChannelPipeline pipeline = channel.pipeline().addLast(framer.readBlocker());
-        LoginHandler login = new LoginHandler(context, channel, framer);
+        ChannelPipeline pipeline = channel.pipeline().addLast(framer.readBlocker(), ProxyHeaderCheck.INSTANCE);
+        Duration timeout = tls == null
+                ? context.limits().connectDeadline()
+                : tls.settings().handshakeTimeout();
+        LoginHandler login = new LoginHandler(context, channel, framer, timeout);
         if (tls != null) {
             pipeline.addLast(
                     new DeferredTls(tls, login::awaitTurn, context.admission().handshakes()));

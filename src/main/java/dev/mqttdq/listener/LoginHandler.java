@@ -5,6 +5,7 @@ import dev.mqttdq.listener.transport.ClientCertificates;
 import dev.mqttdq.listener.transport.ClientErrors;
 import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;
+import dev.mqttdq.listener.transport.RefusedCertificateException;
 import dev.mqttdq.login.PasswordAuthenticator.Attempt;
 import dev.mqttdq.login.PasswordAuthenticator.Outcome;
 import io.netty.buffer.Unpooled;
@@ -28,6 +29,8 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -49,12 +52,15 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final PacketFramer framer;
     private final InetSocketAddress address;
+    private final Duration timeout;
     private @Nullable Future<?> deadline;
     private @Nullable CompletableFuture<Outcome> check;
 
     private boolean over;
 
-    LoginHandler(ListenerContext context, Channel channel, PacketFramer framer) {
+    /** @param timeout for the TLS handshake and the CONNECT */
+    LoginHandler(ListenerContext context, Channel channel, PacketFramer framer, Duration timeout) {
+        this.timeout = timeout;
         this.framer = framer;
         this.context = context;
         this.channel = channel;
@@ -67,8 +73,14 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void startDeadline() {
-        long limit = context.limits().connectDeadline().toMillis();
-        deadline = channel.eventLoop().schedule(() -> breakOff("authentication timeout"), limit, TimeUnit.MILLISECONDS);
+        deadline = channel.eventLoop().schedule(this::timedOut, timeout.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private void timedOut() {
+        breakOff(
+                channel.pipeline().get(SslHandler.class) == null
+                        ? "authentication timeout"
+                        : "authentication timeout; if the device is slow, raise ssl.handshake_timeout");
     }
 
     private void cancelDeadline() {
@@ -176,12 +188,17 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     /** The credentials in the CONNECT are ignored. */
     private void checkCertificate(ConnectRequest request, SSLSession session) {
         try {
-            String username = ClientCertificates.username(session);
+            X509Certificate certificate = context.certificates().verify(session);
+            String username = ClientCertificates.nameOf(certificate);
             if (ClientName.isInstance(username)) {
                 refuse(Refusal.ANONYMOUS, username, request.mqtt5(), "the certificate's common name is reserved");
             } else {
+                Runnable closed = context.expiring().connected(username, certificate);
+                channel.closeFuture().addListener(any -> closed.run());
                 letIn(request, username, null);
             }
+        } catch (RefusedCertificateException e) {
+            refuse(Refusal.ANONYMOUS, e.name(), request.mqtt5(), String.valueOf(e.getMessage()));
         } catch (CertificateException e) {
             refuse(Refusal.ANONYMOUS, request.username(), request.mqtt5(), String.valueOf(e.getMessage()));
         }
@@ -310,7 +327,10 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             ClientErrors.describe(cause)
                     .ifPresent(reason -> context.reports()
                             .listRefusedLogin(
-                                    null, address, reason, context.clock().instant()));
+                                    ClientErrors.certificateName(cause),
+                                    address,
+                                    reason,
+                                    context.clock().instant()));
         }
         over = true;
         context.reports().failed(address, cause);

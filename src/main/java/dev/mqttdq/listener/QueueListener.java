@@ -166,7 +166,9 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
 
     Certificates.Served certificates() {
         TlsEngines tls = ports.state().tls();
-        return tls == null ? Certificates.Served.NONE : tls.state();
+        return tls == null
+                ? Certificates.Served.NONE
+                : tls.state(context.clock().instant(), context.expiring().warnings());
     }
 
     /**
@@ -290,10 +292,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
 
     private void renewCertificates(EventLoop running) {
         running.schedule(CERTIFICATE_POLL, () -> renewCertificates(running));
-        TlsEngines tls = ports.state().tls();
-        if (tls != null) {
-            tls.renew();
-        }
+        ports.renewCertificates();
     }
 
     private boolean listens(Listener wanted) {

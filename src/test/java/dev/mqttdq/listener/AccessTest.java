@@ -2,10 +2,13 @@ package dev.mqttdq.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.Secret;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -120,6 +123,24 @@ class AccessTest {
         assertThat(access(List.of(allow(null, "${clientid}/#")))
                         .allows(new ClientName(null, "$queue"), "$queue/orders"))
                 .isFalse();
+    }
+
+    @Test
+    void aCertificateStopsCountingOnceNoneIsRequired() {
+        ListenerSsl required =
+                new ListenerSsl(0, null, null, Path.of("ca"), null, Verify.VERIFY_PEER, "own", Duration.ofSeconds(1));
+        Listener before = new Listener(Switch.ON, null, 0, 0, required, true, Duration.ZERO, Map.of(), List.of());
+
+        assertThat(new Access(before, new Secret("among us")).stillAdmits(WORKER, null))
+                .isTrue();
+        assertThat(access(List.of()).stillAdmits(WORKER, null)).isFalse();
+    }
+
+    @Test
+    void aRuleForNobodyMatchesNoClient() {
+        Access rules = access(List.of(new Rule(true, null, Rule.NOBODY, false, List.of("#"))));
+
+        assertThat(rules.allows(new ClientName(null, Rule.NOBODY), "a")).isFalse();
     }
 
     private static Access access(List<Rule> rules) {

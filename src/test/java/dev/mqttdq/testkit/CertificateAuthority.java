@@ -1,5 +1,6 @@
 package dev.mqttdq.testkit;
 
+import dev.mqttdq.config.PemFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
@@ -19,9 +20,11 @@ import java.util.Arrays;
 import java.util.Date;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.CRLReason;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
@@ -29,6 +32,7 @@ import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.jspecify.annotations.Nullable;
 
 /** Signs certificates for servers and clients under test and leaves them as PEM files in a directory. */
 public final class CertificateAuthority {
@@ -52,21 +56,22 @@ public final class CertificateAuthority {
     private final X500Name name;
     private final Path certificate;
 
-    private CertificateAuthority(Path directory, String name, Duration left) {
+    private CertificateAuthority(Path directory, String name, Duration left, @Nullable CertificateAuthority parent) {
         this.directory = directory;
         this.name = new X500Name("CN=" + name);
-        X509Certificate own = sign(this.name, keys, Instant.now().plus(left), true);
+        X509Certificate own = (parent == null ? this : parent)
+                .sign(this.name, keys, Instant.now().plus(left), true);
         certificate = writeCertificate(name, own);
     }
 
     /** Creates a certificate authority; the name distinguishes it from others in the same directory. */
     public static CertificateAuthority create(Path directory, String name) {
-        return new CertificateAuthority(directory, name, VALID);
+        return new CertificateAuthority(directory, name, VALID, null);
     }
 
     /** Creates a certificate authority whose own certificate expires after this time. */
     public static CertificateAuthority expiringIn(Duration left, Path directory, String name) {
-        return new CertificateAuthority(directory, name, left);
+        return new CertificateAuthority(directory, name, left, null);
     }
 
     /** The CA certificate. */
@@ -104,6 +109,27 @@ public final class CertificateAuthority {
                 sign(new X500Name("CN=" + host), pair, Instant.now().plus(VALID), false);
         String file = host + "-subject-only";
         return new KeyPairFiles(writeCertificate(file, signed), writeKey(file, pair.getPrivate(), KeyFormat.PKCS8));
+    }
+
+    /** Creates an intermediate CA that this one has signed. */
+    public CertificateAuthority intermediate(String name) {
+        return new CertificateAuthority(directory, name, VALID, this);
+    }
+
+    /** A revocation list in PEM format, which is due for an update after this time. */
+    public String revoke(Duration nextUpdateIn, Path... certificates) throws IOException {
+        Instant next = Instant.now().plus(nextUpdateIn);
+        Date issued = Date.from(next.minus(VALID));
+        X509v2CRLBuilder list = new X509v2CRLBuilder(name, issued).setNextUpdate(Date.from(next));
+        for (Path revoked : certificates) {
+            list.addCRLEntry(PemFiles.certificates(revoked).get(0).getSerialNumber(), issued, CRLReason.keyCompromise);
+        }
+        try {
+            var signer = new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate());
+            return Files.readString(write(certificate.getFileName() + ".latest-crl", list.build(signer)));
+        } catch (OperatorCreationException e) {
+            throw new IllegalStateException("cannot sign a revocation list", e);
+        }
     }
 
     /** Creates a self-signed certificate. */

@@ -12,6 +12,7 @@ import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.mqtt.transport.NativeCrypto;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.response.QueueStats;
@@ -188,6 +189,18 @@ public class ActuatorConfiguration {
             String since = state.since().toString();
             info.withDetail(
                     "config", Map.of("generation", state.generation(), "source", state.source(), "since", since));
+        };
+    }
+
+    @Bean
+    static InfoContributor cryptoInfoContributor() {
+        return info -> {
+            NativeCrypto.State state = NativeCrypto.OF_PROCESS.state();
+            info.withDetail(
+                    "crypto",
+                    state.reason() == null
+                            ? Map.of("provider", state.provider())
+                            : Map.of("provider", state.provider(), "reason", state.reason()));
         };
     }
 

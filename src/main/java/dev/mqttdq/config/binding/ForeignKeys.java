@@ -152,7 +152,10 @@ final class ForeignKeys {
             listener(
                     TLS + "(requirecertificate|useidentityasusername|failifnopeercert|clientauth)",
                     "remove it, and write ssl.verify = verify_peer"),
-            listener(TLS + "keystore.*", "it is part of a Spring SSL bundle, which 'queues.listener.ssl.bundle' names"),
+            listener(TLS + "(crl(file|path)?|revocationlist)", "ssl.crlfile"),
+            listener(
+                    TLS + "(keystore.*|key(file)?pass.*|passphrase|pkcs12|p12|pfx)|sslpass(word)?",
+                    "it is part of a Spring SSL bundle, which 'queues.listener.ssl.bundle' names"),
             listener(
                     "username|password(file)?",
                     "it is part of 'queues.listener.users', as in users.NAME = \"{bcrypt}…\"; see the hash command"),

@@ -29,6 +29,7 @@ final class KeyAdvice {
             "data-dir",
             "node-name",
             "require-valid-config",
+            "native-crypto",
             "viewer.username",
             "viewer.password",
             "viewer.payloads");

@@ -91,13 +91,7 @@ final class ResourceCheck {
     }
 
     private static List<Problem> unusableFiles(Configuration configuration) {
-        return CredentialFiles.check(configuration).stream()
-                .map(notice -> notice.text().split(": ", 2))
-                .filter(parts ->
-                        parts[0].matches("(queues\\.)?listener\\.ssl\\.\\w+") && parts[1].startsWith("cannot use"))
-                .filter(parts -> ListenerResources.opens(configuration))
-                .map(parts -> new Problem(parts[0], null, parts[1]))
-                .toList();
+        return ListenerResources.opens(configuration) ? CredentialFiles.unusableOfListener(configuration) : List.of();
     }
 
     private static List<Problem> added(

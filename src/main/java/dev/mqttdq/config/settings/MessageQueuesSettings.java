@@ -160,7 +160,7 @@ public record MessageQueuesSettings(
                     address,
                     port,
                     wsPort,
-                    new ListenerSsl(0, null, null, null, SslSettings.Verify.VERIFY_NONE, sslBundle),
+                    ListenerSsl.ofBundle(sslBundle),
                     allowAnonymous,
                     maxSessionExpiry,
                     users,
@@ -228,5 +228,13 @@ public record MessageQueuesSettings(
             @Nullable String username,
             @Name("clientid") @Nullable String clientId,
             @DefaultValue("false") boolean publish,
-            List<String> topics) {}
+            List<String> topics) {
+
+        /** A selector that matches no client, because MQTT strings cannot contain this character. */
+        public static final String NOBODY = "\0";
+
+        public boolean selectsNobody() {
+            return NOBODY.equals(username) || NOBODY.equals(clientId);
+        }
+    }
 }

@@ -30,6 +30,7 @@ import org.springframework.core.env.PropertySources;
  *     not replace the name in the data directory.
  * @param requireValidConfig Whether an invalid configuration prevents every start. Otherwise the service starts from
  *     the last good one.
+ * @param nativeCrypto Whether TLS uses the bundled native cryptography library. {@code false} selects the JDK's.
  */
 @ConfigurationProperties(SpringSettings.PREFIX)
 public record ServiceProperties(
@@ -37,6 +38,7 @@ public record ServiceProperties(
         @DefaultValue(DEFAULT_DATA_DIR) String dataDir,
         @Nullable String nodeName,
         @DefaultValue("false") Boolean requireValidConfig,
+        @DefaultValue("true") Boolean nativeCrypto,
         @DefaultValue Viewer viewer,
         @DefaultValue Kubernetes kubernetes) {
 

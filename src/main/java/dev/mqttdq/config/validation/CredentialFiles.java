@@ -3,7 +3,9 @@ package dev.mqttdq.config.validation;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.PemFiles;
+import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.RegularFile;
+import dev.mqttdq.config.RevocationLists;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
@@ -36,8 +38,12 @@ import org.springframework.boot.ssl.pem.PemContent;
 /** Loads the certificate, key and password files of a configuration. Failures are warnings, because the files can be provided later. */
 public final class CredentialFiles {
 
+    public static final String IGNORED_REVOCATIONS = Listener.KEY
+            + ".ssl.cacertfile contains a revocation list, which is ignored there; set ssl.crlfile, also to the same file";
+
     private final Configuration configuration;
     private final List<Notice> notices = new ArrayList<>();
+    private final List<Problem> unusable = new ArrayList<>();
 
     private interface Loader<T> {
         T load(Path file) throws IOException, GeneralSecurityException;
@@ -54,6 +60,13 @@ public final class CredentialFiles {
         return files.notices;
     }
 
+    /** The listener's files that cannot be loaded. */
+    public static List<Problem> unusableOfListener(Configuration configuration) {
+        CredentialFiles files = new CredentialFiles(configuration);
+        files.checkListener(configuration.queues().listener().ssl());
+        return files.unusable;
+    }
+
     private void checkBroker(BrokerSettings broker) {
         load(broker.key() + ".username_file", broker.access().usernameFile(), RegularFile::text);
         load(broker.key() + ".password_file", broker.access().passwordFile(), RegularFile::text);
@@ -63,10 +76,9 @@ public final class CredentialFiles {
             return;
         }
         List<X509Certificate> authorities = new ArrayList<>();
-        load(
-                        broker.key() + ".ssl.cacertfile",
-                        ssl.cacertfile(),
-                        file -> pem(file).getCertificates())
+        String ignored = broker.key() + ".ssl.cacertfile contains a revocation list, but the certificates of brokers"
+                + " are not checked for revocation; remove the list";
+        load(broker.key() + ".ssl.cacertfile", ssl.cacertfile(), file -> authorities(file, ignored))
                 .ifPresent(authorities::addAll);
         load(
                         broker.key() + ".ssl.cacertdir",
@@ -84,13 +96,26 @@ public final class CredentialFiles {
     }
 
     private void checkListener(ListenerSsl ssl) {
-        load(
-                        Listener.KEY + ".ssl.cacertfile",
-                        ssl.cacertfile(),
-                        file -> pem(file).getCertificates())
-                .orElse(List.of())
-                .forEach(authority -> warnIfNear(CertificateExpiry.of(Listener.KEY, Role.CA, authority)));
+        String ignored = ssl.crlfile() == null ? IGNORED_REVOCATIONS : null;
+        List<X509Certificate> authorities = load(
+                        Listener.KEY + ".ssl.cacertfile", ssl.cacertfile(), file -> authorities(file, ignored))
+                .orElse(List.of());
+        authorities.forEach(authority -> warnIfNear(CertificateExpiry.of(Listener.KEY, Role.CA, authority)));
+        String key = Listener.KEY + ".ssl.crlfile";
+        load(key, ssl.crlfile(), file -> RevocationLists.parse(RegularFile.read(file), authorities))
+                .orElse(RevocationLists.NONE)
+                .warnings(key, Instant.now())
+                .forEach(warning -> notices.add(new Notice(Level.WARN, warning)));
         checkIdentity(Listener.KEY, ssl.certfile(), ssl.keyfile());
+    }
+
+    /** @param ignored the warning for a revocation list in the file; null if there is none */
+    private List<X509Certificate> authorities(Path file, @Nullable String ignored) throws IOException {
+        String text = pemText(file);
+        if (ignored != null && RevocationLists.occurIn(text)) {
+            notices.add(new Notice(Level.WARN, ignored));
+        }
+        return PemFiles.parse(text);
     }
 
     private void checkIdentity(String section, @Nullable Path certfile, @Nullable Path keyfile) {
@@ -118,20 +143,21 @@ public final class CredentialFiles {
             return Optional.empty();
         }
         if (file.endsWith(Secret.MASK)) {
-            notices.add(new Notice(
-                    Level.WARN, key + ": must be the name of a file, not its content; save the text to a file"));
+            cannotUse(key, "must be the name of a file, not its content; save the text to a file");
             return Optional.empty();
         }
         try {
             return Optional.of(loader.load(file));
         } catch (IOException | GeneralSecurityException | IllegalStateException | IllegalArgumentException e) {
-            notices.add(new Notice(
-                    Level.WARN,
-                    key + ": cannot use "
-                            + (file + ": " + cause(e))
-                                    .replace(file.toString(), configuration.shown(key, file.toString()))));
+            String shown = configuration.shown(key, file.toString());
+            cannotUse(key, "cannot use " + (file + ": " + cause(e)).replace(file.toString(), shown));
             return Optional.empty();
         }
+    }
+
+    private void cannotUse(String key, String cause) {
+        unusable.add(new Problem(key, null, cause));
+        notices.add(new Notice(Level.WARN, key + ": " + cause));
     }
 
     /** Why a file cannot be used. */
@@ -143,7 +169,7 @@ public final class CredentialFiles {
     }
 
     private static X509Certificate ownCertificate(Path file) throws IOException {
-        X509Certificate certificate = pem(file).getCertificates().get(0);
+        X509Certificate certificate = PemFiles.parse(pemText(file)).get(0);
         try {
             certificate.checkValidity();
         } catch (CertificateException e) {

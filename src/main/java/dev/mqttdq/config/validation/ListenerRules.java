@@ -49,6 +49,9 @@ final class ListenerRules {
                     SSL + ".cacertfile",
                     "needs ssl.verify = verify_peer, which requires client certificates; the listener's own chain belongs in ssl.certfile");
         }
+        if (!ssl.requiresClientCertificate() && ssl.crlfile() != null) {
+            findings.refuse(SSL + ".crlfile", "needs ssl.verify = verify_peer, which requires client certificates");
+        }
         if (ssl.port() != 0 && (ssl.port() == listener.port() || ssl.port() == listener.wsPort())) {
             findings.refuse(SSL + ".port", "must differ from port and ws_port; remove it to use TLS on port");
         }

@@ -1,5 +1,6 @@
 package dev.mqttdq.listener.transport;
 
+import dev.mqttdq.config.RevocationLists;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
@@ -7,6 +8,8 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
@@ -14,37 +17,96 @@ import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
-/** Finds the user name in a client certificate that the TLS handshake has verified. */
+/**
+ * Checks a client certificate at each login, after the TLS handshake has verified it. A resumed session skips that
+ * verification, so the certificate may have expired or been revoked since. Thread-safe.
+ */
 public final class ClientCertificates {
 
-    private ClientCertificates() {}
+    private volatile RevocationLists revocations = RevocationLists.NONE;
 
-    /** @throws CertificateException with a message for the operator, unless there is exactly one common name */
-    public static String username(SSLSession session) throws CertificateException {
+    /** Returns whether the lists have changed. The connected clients must then be checked again. */
+    public boolean use(RevocationLists current) {
+        boolean changed = !current.equals(revocations);
+        revocations = current;
+        return changed;
+    }
+
+    /** @throws CertificateException with a message for the operator, if the client has no usable certificate */
+    public X509Certificate verify(SSLSession session) throws CertificateException {
+        List<X509Certificate> chain = chainOf(session);
+        if (chain.isEmpty()) {
+            throw new CertificateException("no client certificate, which ssl.verify = verify_peer requires");
+        }
+        X509Certificate certificate = chain.get(0);
+        requireValidity(certificate);
+        Optional<RefusedCertificateException> revoked = revocation(session);
+        if (revoked.isPresent()) {
+            throw revoked.get();
+        }
+        if (commonName(certificate)
+                .filter(name -> name.chars().noneMatch(Character::isISOControl))
+                .isEmpty()) {
+            throw new RefusedCertificateException(certificate, "needs exactly one printable common name");
+        }
+        return certificate;
+    }
+
+    /** Present if the client's certificate, or one of its CAs, is revoked. */
+    public Optional<RefusedCertificateException> revocation(SSLSession session) {
+        List<X509Certificate> chain = chainOf(session);
+        return chain.stream().anyMatch(revocations::isRevoked)
+                ? Optional.of(new RefusedCertificateException(chain.get(0), "is revoked by ssl.crlfile"))
+                : Optional.empty();
+    }
+
+    private static List<X509Certificate> chainOf(SSLSession session) {
         try {
-            X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
-            // A resumed session skips the verification, and can outlive the certificate.
+            return Stream.of(session.getPeerCertificates())
+                    .map(X509Certificate.class::cast)
+                    .toList();
+        } catch (SSLPeerUnverifiedException e) {
+            // The client has sent no certificate.
+            return List.of();
+        }
+    }
+
+    static void requireValidity(X509Certificate certificate) throws RefusedCertificateException {
+        try {
             certificate.checkValidity();
-            List<Object> names = new ArrayList<>();
+        } catch (CertificateExpiredException e) {
+            throw new RefusedCertificateException(
+                    certificate,
+                    "has expired at " + certificate.getNotAfter().toInstant()
+                            + "; renew it, or correct the system clock");
+        } catch (CertificateNotYetValidException e) {
+            throw new RefusedCertificateException(
+                    certificate,
+                    "is not valid before " + certificate.getNotBefore().toInstant() + "; correct the system clock");
+        }
+    }
+
+    /** The common name, which is the user name of a verified certificate; the whole subject if there is not just one. */
+    public static String nameOf(X509Certificate certificate) {
+        return commonName(certificate)
+                .orElseGet(() -> certificate.getSubjectX500Principal().getName());
+    }
+
+    private static Optional<String> commonName(X509Certificate certificate) {
+        List<Object> names = new ArrayList<>();
+        try {
             for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
                 Attribute commonName = part.toAttributes().get("CN");
                 if (commonName != null) {
                     names.addAll(Collections.list(commonName.getAll()));
                 }
             }
-            if (names.size() == 1
-                    && names.get(0) instanceof String name
-                    && !name.isEmpty()
-                    && name.chars().noneMatch(Character::isISOControl)) {
-                return name;
-            }
-            throw new CertificateException("the client certificate needs exactly one printable common name");
-        } catch (SSLPeerUnverifiedException e) {
-            throw new CertificateException("no client certificate, which ssl.verify = verify_peer requires", e);
-        } catch (CertificateExpiredException | CertificateNotYetValidException e) {
-            throw new CertificateException(ClientErrors.OUTSIDE_VALIDITY, e);
         } catch (NamingException e) {
-            throw new CertificateException("the subject of the client certificate is malformed", e);
+            // A malformed subject has no usable name, and the refusal shows it.
+            return Optional.empty();
         }
+        return names.size() == 1 && names.get(0) instanceof String name && !name.isEmpty()
+                ? Optional.of(name)
+                : Optional.empty();
     }
 }

@@ -6,19 +6,15 @@ import io.netty.handler.codec.PrematureChannelClosureException;
 import io.netty.handler.codec.http.websocketx.WebSocketHandshakeException;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateExpiredException;
-import java.security.cert.CertificateNotYetValidException;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /** Describes a client's transport errors in fixed words. The libraries' messages quote its bytes, even its password. */
 public final class ClientErrors {
-
-    static final String OUTSIDE_VALIDITY =
-            "the client certificate has expired or is not valid yet; renew it, or correct the system clock";
 
     private static final Pattern ALERT = Pattern.compile("(?:\\(\\w+\\) )?Received fatal alert: (\\w+)");
 
@@ -28,6 +24,11 @@ public final class ClientErrors {
     public static Optional<String> describe(Throwable failure) {
         Throwable cause =
                 failure instanceof DecoderException && failure.getCause() != null ? failure.getCause() : failure;
+        if (cause instanceof ProxyHeaderCheck.ProxyHeaderException) {
+            return Optional.of(
+                    "the connection starts with a PROXY protocol header, which the listener does not support;"
+                            + " turn that off in the load balancer");
+        }
         if (cause instanceof NotSslRecordException) {
             return Optional.of("the client does not use TLS, but this port requires it; enable TLS in the client");
         }
@@ -45,13 +46,19 @@ public final class ClientErrors {
                 : Optional.empty();
     }
 
+    /** The name in the client certificate that caused the failure; null if there is none. */
+    public static @Nullable String certificateName(Throwable failure) {
+        return NestedExceptionUtils.getMostSpecificCause(failure) instanceof RefusedCertificateException refused
+                ? refused.name()
+                : null;
+    }
+
     private static String ofTls(SSLException failure) {
-        Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
-        if (root instanceof CertificateExpiredException || root instanceof CertificateNotYetValidException) {
-            return OUTSIDE_VALIDITY;
+        if (NestedExceptionUtils.getMostSpecificCause(failure) instanceof RefusedCertificateException refused) {
+            return String.valueOf(refused.getMessage());
         }
         if (failure.getCause() instanceof CertificateException) {
-            return "the client certificate was not issued for client authentication by a CA in ssl.cacertfile";
+            return "the client certificate is malformed; reissue it";
         }
         String message = String.valueOf(failure.getMessage());
         Matcher alert = ALERT.matcher(message);

@@ -1,5 +1,8 @@
 package dev.mqttdq.listener.transport;
 
+import dev.mqttdq.config.PemFiles;
+import dev.mqttdq.config.RegularFile;
+import dev.mqttdq.config.RevocationLists;
 import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.validation.CredentialFiles;
@@ -9,15 +12,18 @@ import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.config.value.SecretText;
 import dev.mqttdq.mqtt.transport.Causes;
 import dev.mqttdq.mqtt.transport.Certificates;
+import dev.mqttdq.mqtt.transport.NativeCrypto;
 import dev.mqttdq.mqtt.transport.TlsMaterial;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -27,6 +33,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +43,6 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.pem.PemContent;
 import org.springframework.boot.ssl.pem.PemSslStore;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
-import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 
 /**
  * Creates the TLS engines of connections from PEM files or an SSL bundle. After a renewal, new connections use the new
@@ -50,6 +56,8 @@ public final class TlsEngines implements Supplier<SSLEngine> {
     private final ListenerSsl settings;
     private final SslBundles bundles;
     private volatile Loaded loaded;
+    private volatile RevocationLists revocations = RevocationLists.NONE;
+    private List<Object> revocationInput = List.of();
     private volatile List<String> unusable = List.of();
 
     /** The bundle and the texts of the files, to detect a change. */
@@ -71,7 +79,9 @@ public final class TlsEngines implements Supplier<SSLEngine> {
     public TlsEngines(ListenerSsl settings, SslBundles bundles) throws IOException {
         this.settings = settings;
         this.bundles = bundles;
+        NativeCrypto.OF_PROCESS.install();
         loaded = load(read());
+        loadRevocations();
     }
 
     public ListenerSsl settings() {
@@ -80,6 +90,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
 
     /** Applies changed files, unless they are unusable. May wait for the disk. */
     public void renew() {
+        List<String> problems = new ArrayList<>();
         try {
             Input input = read();
             if (!input.equals(loaded.input)) {
@@ -88,11 +99,45 @@ public final class TlsEngines implements Supplier<SSLEngine> {
                 loaded = renewed;
                 log.info("Queue listener: new connections use the renewed certificates");
             }
-            unusable = List.of();
         } catch (IOException | GeneralSecurityException e) {
-            unusable = List.of(KEY + ": " + e.getMessage()
+            problems.add(KEY + ": " + e.getMessage()
                     + "; the previous certificates stay in use until the next start, so replace the files");
         }
+        // An unusable certificate must not delay a revocation.
+        try {
+            if (loadRevocations()) {
+                log.info("Queue listener: loaded the changed revocation lists");
+            }
+        } catch (IOException e) {
+            problems.add(KEY + ": " + e.getMessage()
+                    + "; the previous revocations stay in use until the next start, so replace the file");
+        }
+        unusable = List.copyOf(problems);
+    }
+
+    /** Returns whether they have changed. */
+    private boolean loadRevocations() throws IOException {
+        Path file = settings.crlfile();
+        String authorities = loaded.input.authorities;
+        if (file == null || authorities == null) {
+            return false;
+        }
+        try {
+            byte[] content = RegularFile.read(file);
+            List<Object> input = List.of(ByteBuffer.wrap(content), authorities);
+            if (input.equals(revocationInput)) {
+                return false;
+            }
+            revocations = RevocationLists.parse(content, PemFiles.parse(authorities));
+            revocationInput = input;
+            return true;
+        } catch (IOException | GeneralSecurityException e) {
+            throw unreadable("crlfile", file, e);
+        }
+    }
+
+    public RevocationLists revocations() {
+        return revocations;
     }
 
     private Input read() throws IOException {
@@ -114,10 +159,15 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         try {
             return CredentialFiles.pemText(file);
         } catch (IOException e) {
-            // The path may come from a variable, whose value is never shown.
-            throw new IOException(
-                    "cannot use ssl." + key + ": " + CredentialFiles.cause(e).replace(file.toString(), "the file"), e);
+            throw unreadable(key, file, e);
         }
+    }
+
+    /** The path may come from a variable, whose value is never shown. */
+    private static IOException unreadable(String key, Path file, Exception cause) {
+        return new IOException(
+                "cannot use ssl." + key + ": " + CredentialFiles.cause(cause).replace(file.toString(), "the file"),
+                cause);
     }
 
     private Loaded load(Input input) throws IOException {
@@ -131,21 +181,25 @@ public final class TlsEngines implements Supplier<SSLEngine> {
             }
             TrustManager[] trust = {};
             if (input.authorities != null) {
-                trust = SslBundle.of(new PemSslStoreBundle(null, PemSslStoreDetails.forCertificate(input.authorities)))
+                List<X509Certificate> authorities = PemFiles.parse(input.authorities);
+                TrustManager verifier = SslBundle.of(new PemSslStoreBundle(null, PemSslStore.of(authorities, null)))
                         .getManagers()
-                        .getTrustManagers();
-                certificates(input.authorities)
-                        .forEach(ca -> expiries.add(CertificateExpiry.of(Listener.KEY, Role.CA, ca)));
+                        .getTrustManagers()[0];
+                trust = new TrustManager[] {new ClientTrustManager((X509ExtendedTrustManager) verifier)};
+                authorities.forEach(ca -> expiries.add(CertificateExpiry.of(Listener.KEY, Role.CA, ca)));
             }
             SSLContext context = SSLContext.getInstance(identity.getProtocol());
             context.init(identity.getManagers().getKeyManagers(), trust, null);
-            return new Loaded(input, identity, context, fingerprints, List.copyOf(expiries), warnings(identity));
+            return new Loaded(input, identity, context, fingerprints, List.copyOf(expiries), warnings(input, identity));
         } catch (GeneralSecurityException | IllegalStateException | IllegalArgumentException | UncheckedIOException e) {
             throw failure(e);
         }
     }
 
-    private List<String> warnings(SslBundle identity) {
+    private List<String> warnings(Input input, SslBundle identity) {
+        if (settings.crlfile() == null && input.authorities != null && RevocationLists.occurIn(input.authorities)) {
+            return List.of(CredentialFiles.IGNORED_REVOCATIONS);
+        }
         return identity.getStores().getTrustStore() == null || settings.requiresClientCertificate()
                 ? List.of()
                 : List.of(KEY + ".bundle has a trust store, but clients are not asked for a certificate; to require"
@@ -158,17 +212,13 @@ public final class TlsEngines implements Supplier<SSLEngine> {
     }
 
     private static SslBundle fromPem(Input input) throws GeneralSecurityException {
-        List<X509Certificate> chain = certificates(Objects.requireNonNull(input.chain));
+        List<X509Certificate> chain = PemFiles.chain(Objects.requireNonNull(input.chain));
         PrivateKey key =
                 Objects.requireNonNull(PemContent.of(input.key.value())).getPrivateKey();
         if (key == null || !CredentialFiles.matches(key, chain.get(0))) {
             throw new GeneralSecurityException("ssl.keyfile does not match the first certificate in ssl.certfile");
         }
         return SslBundle.of(new PemSslStoreBundle(PemSslStore.of(chain, key), null));
-    }
-
-    private static List<X509Certificate> certificates(String pem) {
-        return Objects.requireNonNull(PemContent.of(pem)).getCertificates();
     }
 
     private static List<String> fingerprintsOf(@Nullable KeyStore keys) throws GeneralSecurityException {
@@ -211,7 +261,12 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         return loaded.fingerprints;
     }
 
-    public Certificates.Served state() {
-        return new Certificates.Served(loaded.expiries, unusable, loaded.warnings);
+    /** @param ofDevices the warnings about the clients' certificates */
+    public Certificates.Served state(Instant now, List<String> ofDevices) {
+        Loaded current = loaded;
+        List<String> warnings = new ArrayList<>(current.warnings);
+        warnings.addAll(revocations.warnings(KEY + ".crlfile", now));
+        warnings.addAll(ofDevices);
+        return new Certificates.Served(current.expiries, unusable, warnings);
     }
 }

@@ -26,8 +26,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.pem.PemContent;
+import org.springframework.boot.ssl.pem.PemSslStore;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
-import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 
 /**
  * The keys and trusted certificates for one broker, from PEM files or an SSL bundle.
@@ -47,6 +48,7 @@ public record TlsMaterial(
      */
     static TlsMaterial load(SslSettings ssl, @Nullable SslBundle bundle, @Nullable List<String> fingerprints)
             throws IOException, GeneralSecurityException {
+        NativeCrypto.OF_PROCESS.install();
         SslBundle identity = bundle == null ? fromPem(ssl) : bundle;
         TrustManager[] trust = trust(ssl, bundle, fingerprints);
         SSLContext context = SSLContext.getInstance(identity.getProtocol());
@@ -112,10 +114,11 @@ public record TlsMaterial(
     }
 
     private static SslBundle fromPem(SslSettings ssl) throws IOException {
-        PemSslStoreDetails own =
-                ssl.certfile() == null ? null : PemSslStoreDetails.forCertificate(PemFiles.text(ssl.certfile()));
-        if (own != null && ssl.keyfile() != null) {
-            own = own.withPrivateKey(PemFiles.text(ssl.keyfile()));
+        PemSslStore own = null;
+        if (ssl.certfile() != null) {
+            List<X509Certificate> chain = PemFiles.chain(PemFiles.text(ssl.certfile()));
+            PemContent key = ssl.keyfile() == null ? null : PemContent.of(PemFiles.text(ssl.keyfile()));
+            own = PemSslStore.of(chain, key == null ? null : key.getPrivateKey());
         }
         return SslBundle.of(new PemSslStoreBundle(own, null));
     }

@@ -46,7 +46,10 @@ class EverySettingTest {
             if (key.contains("auto_create.regular")) {
                 sources.property("mqtt-dq.queues.auto_create.lastvalue", false);
             }
-            if (key.equals("queues.listener.ssl.cacertfile")) {
+            if (key.equals("queues.listener.ssl.crlfile")) {
+                sources.property("mqtt-dq.queues.listener.ssl.cacertfile", "ca");
+            }
+            if (key.matches("queues\\.listener\\.ssl\\.(cacert|crl)file")) {
                 sources.property("mqtt-dq.queues.listener.ssl.verify", "verify_peer");
                 sources.property("mqtt-dq.queues.listener.ssl.certfile", "c");
                 sources.property("mqtt-dq.queues.listener.ssl.keyfile", "k");

@@ -34,6 +34,8 @@ class ServicePropertiesTest {
                         Map.of(
                                 "MQTT_DQ_DATA_DIR",
                                 "/mnt/queue",
+                                "MQTT_DQ_NATIVE_CRYPTO",
+                                "false",
                                 "MQTT_DQ_VIEWER_USERNAME",
                                 "guest",
                                 "MQTT_DQ_VIEWER_PASSWORD",
@@ -50,6 +52,7 @@ class ServicePropertiesTest {
                         null,
                         "/mnt/queue",
                         null,
+                        false,
                         false,
                         new ServiceProperties.Viewer("guest", "s3cret", false),
                         new ServiceProperties.Kubernetes("site", null, null, Duration.ofSeconds(90))));

@@ -1,0 +1,122 @@
+package dev.mqttdq.config;
+
+import dev.mqttdq.message.Printable;
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.cert.CRLException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The certificate revocation lists (CRLs) of the listener. JSSE's own check would refuse every client once a list is
+ * outdated, and a site can be offline for weeks. A list can only deny access, and the operator installs it, so it
+ * applies even if its signature cannot be verified. Immutable.
+ */
+public final class RevocationLists {
+
+    public static final RevocationLists NONE = new RevocationLists(List.of(), List.of());
+
+    private static final String BEGIN = "-----BEGIN X509 CRL-----";
+    private static final Pattern BLOCK = Pattern.compile(BEGIN + "([^-]*+)(-----END X509 CRL-----)?");
+
+    private final List<X509CRL> lists;
+    private final List<X509CRL> unverified;
+
+    /** A client need not send an intermediate CA that the listener trusts, so its chain may not show these. */
+    private final List<X509Certificate> revokedAuthorities = new ArrayList<>();
+
+    private RevocationLists(List<X509CRL> lists, List<X509Certificate> authorities) {
+        this.lists = lists;
+        unverified = lists.stream()
+                .filter(list -> authorities.stream().noneMatch(authority -> isSigned(list, authority)))
+                .toList();
+        List<X509Certificate> remaining = new ArrayList<>(authorities);
+        do {
+            remaining.stream().filter(this::isRevoked).toList().forEach(revokedAuthorities::add);
+        } while (remaining.removeAll(revokedAuthorities));
+    }
+
+    /**
+     * @param content any number of lists in PEM format, or one in DER format
+     * @param authorities those of {@code ssl.cacertfile}
+     * @throws GeneralSecurityException with a message for the operator
+     */
+    public static RevocationLists parse(byte[] content, List<X509Certificate> authorities)
+            throws GeneralSecurityException {
+        CertificateFactory factory = CertificateFactory.getInstance("X.509");
+        String text = new String(content, StandardCharsets.ISO_8859_1);
+        List<X509CRL> lists = new ArrayList<>();
+        try {
+            // A sequence with a long length.
+            if (text.matches("(?s)\\x30[\\x81-\\x84].*")) {
+                lists.add((X509CRL) factory.generateCRL(new ByteArrayInputStream(content)));
+            }
+            for (Matcher block = BLOCK.matcher(text); block.find(); ) {
+                if (block.group(2) == null) {
+                    throw new CRLException("no end line");
+                }
+                byte[] encoded = Base64.getMimeDecoder().decode(block.group(1));
+                lists.add((X509CRL) factory.generateCRL(new ByteArrayInputStream(encoded)));
+            }
+        } catch (CRLException | IllegalArgumentException e) {
+            throw new CRLException("its revocation list is incomplete or damaged", e);
+        }
+        if (lists.isEmpty()) {
+            throw new CRLException("it contains no revocation list; create one with 'openssl ca -gencrl'");
+        }
+        return new RevocationLists(List.copyOf(lists), authorities);
+    }
+
+    /** Whether a PEM text contains a list. */
+    public static boolean occurIn(String pem) {
+        return pem.contains(BEGIN);
+    }
+
+    /** Whether the certificate is listed, or was issued by a trusted CA that is revoked. */
+    public boolean isRevoked(X509Certificate certificate) {
+        return lists.stream().anyMatch(list -> list.isRevoked(certificate))
+                || revokedAuthorities.stream().anyMatch(authority -> PemFiles.isIssuer(authority, certificate));
+    }
+
+    /** @param key the setting that names the file */
+    public List<String> warnings(String key, Instant now) {
+        Stream<String> outdated = lists.stream()
+                .filter(list -> list.getNextUpdate() != null
+                        && list.getNextUpdate().toInstant().isBefore(now))
+                .map(list ->
+                        "%s: the revocation list of '%s' is outdated since %s, but still applies; install a new one"
+                                .formatted(
+                                        key, issuer(list), list.getNextUpdate().toInstant()));
+        Stream<String> foreign = unverified.stream()
+                .map(list -> ("%s: no CA in ssl.cacertfile has signed the revocation list of '%s', so it may revoke"
+                                + " nothing; use the list of the devices' CA, or add that CA to ssl.cacertfile")
+                        .formatted(key, issuer(list)));
+        return Stream.concat(outdated, foreign).toList();
+    }
+
+    private static String issuer(X509CRL list) {
+        return Printable.of(list.getIssuerX500Principal().getName());
+    }
+
+    private static boolean isSigned(X509CRL list, X509Certificate authority) {
+        if (!list.getIssuerX500Principal().equals(authority.getSubjectX500Principal())) {
+            return false;
+        }
+        try {
+            list.verify(authority.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException e) {
+            // Another CA has the same name.
+            return false;
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package dev.mqttdq.listener.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mqttdq.config.PemFiles;
+import dev.mqttdq.config.RevocationLists;
+import dev.mqttdq.testkit.CertificateAuthority;
+import dev.mqttdq.testkit.KeyPairFiles;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import javax.net.ssl.SSLSession;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ClientCertificatesTest {
+
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private final ClientCertificates certificates = new ClientCertificates();
+
+    @TempDir
+    Path directory;
+
+    private CertificateAuthority root;
+    private Instant now = Instant.now();
+
+    @BeforeEach
+    void create() {
+        root = CertificateAuthority.create(directory, "root");
+    }
+
+    @Test
+    void refusesAResumedSessionWhoseCertificateHasExpired() throws IOException {
+        SSLSession session = resumed(root.issueExpired("pump-3").certificate());
+
+        assertThatThrownBy(() -> certificates.verify(session))
+                .hasMessageStartingWith("the client certificate 'pump-3' has expired");
+    }
+
+    @Test
+    void aRevokedIntermediateCaRevokesItsDevicesWhetherItIsSentOrTrusted() throws Exception {
+        CertificateAuthority sub = root.intermediate("sub");
+        Path device = sub.issue("pump-3").certificate();
+        byte[] list = bytes(root.revoke(HOUR, sub.certificate()));
+
+        certificates.use(RevocationLists.parse(list, read(root.certificate())));
+        assertThat(certificates.revocation(resumed(device, sub.certificate()))).isPresent();
+
+        certificates.use(RevocationLists.parse(list, read(root.certificate(), sub.certificate())));
+        assertThat(certificates.revocation(resumed(device))).isPresent();
+        assertThat(certificates.revocation(resumed(root.issue("pump-7").certificate())))
+                .isEmpty();
+    }
+
+    @Test
+    void readsSeveralListsOrOneInDerFormat() throws Exception {
+        KeyPairFiles device = root.issue("pump-3");
+        String own = root.revoke(HOUR, device.certificate());
+        String foreign = CertificateAuthority.create(directory, "other").revoke(HOUR);
+        byte[] der = Base64.getMimeDecoder().decode(own.replaceAll("-----.*-----", ""));
+
+        RevocationLists both = RevocationLists.parse(bytes(foreign + own), read(root.certificate()));
+        assertThat(both.isRevoked(read(device.certificate()).get(0))).isTrue();
+        assertThat(both.warnings("crlfile", now)).singleElement().asString().contains("no CA", "'CN=other'");
+        assertThat(RevocationLists.parse(der, List.of())
+                        .isRevoked(read(device.certificate()).get(0)))
+                .isTrue();
+        assertThatThrownBy(() -> RevocationLists.parse(bytes(foreign + own.substring(0, 100)), List.of()))
+                .hasMessageContaining("incomplete");
+    }
+
+    @Test
+    void forgetsAnExpiringDeviceAnHourAfterItsLastConnection() throws IOException {
+        ExpiringDevices devices = new ExpiringDevices(() -> now, 10);
+        X509Certificate expiring =
+                read(root.issueExpiringIn(HOUR, "pump-3").certificate()).get(0);
+        Runnable takenOver = devices.connected("pump-3", expiring);
+        Runnable closed = devices.connected("pump-3", expiring);
+        takenOver.run();
+
+        now = now.plus(HOUR.multipliedBy(2));
+        assertThat(devices.warnings()).singleElement().asString().contains("'CN=pump-3' expired at");
+
+        closed.run();
+        assertThat(devices.warnings()).hasSize(1);
+        now = now.plus(HOUR.plusSeconds(1));
+        assertThat(devices.warnings()).isEmpty();
+    }
+
+    /** A session that has the certificates of an earlier handshake, and nothing else. */
+    private static SSLSession resumed(Path... chain) throws IOException {
+        Certificate[] peer = read(chain).toArray(Certificate[]::new);
+        return (SSLSession) Proxy.newProxyInstance(
+                ClientCertificatesTest.class.getClassLoader(),
+                new Class<?>[] {SSLSession.class},
+                (proxy, method, arguments) -> peer);
+    }
+
+    private static List<X509Certificate> read(Path... files) throws IOException {
+        List<X509Certificate> all = new ArrayList<>();
+        for (Path file : files) {
+            all.addAll(PemFiles.certificates(file));
+        }
+        return all;
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+}
