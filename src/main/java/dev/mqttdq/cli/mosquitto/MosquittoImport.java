@@ -15,6 +15,11 @@ import java.util.stream.Collectors;
 /** Converts the bridges of a mosquitto.conf into a HOCON configuration that uses that mosquitto as its local broker. */
 public final class MosquittoImport {
 
+    private static final String LISTENER_ADVICE =
+            ", and only bridges are imported. To replace mosquitto's listener, set"
+                    + " listener.port, listener.ssl (certfile, keyfile, cacertfile, crlfile), listener.allow_anonymous,"
+                    + " listener.users for password_file, and listener.rules for acl_file; see docs/bridges/securing-devices.md";
+
     private MosquittoImport() {}
 
     /**
@@ -25,7 +30,8 @@ public final class MosquittoImport {
     public static String convert(Path file) throws IOException {
         MosquittoConfig config = MosquittoConfig.parse(file);
         if (config.connections().isEmpty()) {
-            throw new IllegalArgumentException("the file has no connection section");
+            throw new IllegalArgumentException(
+                    "the file has no connection section" + (config.listeners().isEmpty() ? "" : LISTENER_ADVICE));
         }
         List<HoconSection> sections = new ArrayList<>(List.of(local(config)));
         Set<String> names = new HashSet<>(Set.of("local"));

@@ -39,7 +39,10 @@ final class RefusalCause {
             return Optional.of("it takes one value, not a list");
         }
         if (value instanceof Map<?, ?>) {
-            return Optional.of("it takes one value, not a block of keys");
+            return Optional.of(
+                    isPasswordHash(setting)
+                            ? "a dot in a user name starts a block of keys; quote the name, as in users.\"pump.3\""
+                            : "it takes one value, not a block of keys");
         }
         Optional<String> placeholder = StrayPlaceholders.in(setting, value, fromVariable);
         if (placeholder.isPresent() || !(value instanceof String text) || text.length() > LONGEST) {
@@ -51,7 +54,7 @@ final class RefusalCause {
         if (repairs(type, text, QUOTES)) {
             return Optional.of("the quotes are part of the value");
         }
-        if (setting.component().getDeclaringRecord() == Listener.class && type.kind() == SettingType.Kind.SECRET) {
+        if (isPasswordHash(setting)) {
             return HASH_KINDS.stream()
                     .filter(kind -> text.matches("(?s)(" + kind.getKey() + ").*"))
                     .map(Map.Entry::getValue)
@@ -60,6 +63,11 @@ final class RefusalCause {
         return repairs(type, text, DIGIT_SEPARATOR)
                 ? Optional.of("write the digits without separators")
                 : Optional.empty();
+    }
+
+    private static boolean isPasswordHash(Setting setting) {
+        return setting.component().getDeclaringRecord() == Listener.class
+                && Objects.requireNonNull(setting.type()).kind() == SettingType.Kind.SECRET;
     }
 
     private static boolean repairs(SettingType type, String text, Pattern fault) {

@@ -4,11 +4,13 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.ProxyAddress;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.config.value.VariableReference;
+import dev.mqttdq.message.NearestName;
 import dev.mqttdq.message.TopicFilter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -140,6 +143,9 @@ public final class SettingsReader {
                 case OPTION -> value(setting, option(setting, tree, values), place, name);
                 default -> value(setting, raw, place, name);
             };
+            if (setting.component().getDeclaringRecord() == Rule.class && variables.containsKey(place)) {
+                value = selector(value, place, Boolean.TRUE.equals(values.get("allow")));
+            }
             boolean isBroker = setting.component().getType() == BrokerSettings.class;
             values.put(key, isBroker ? broker(Objects.requireNonNull(value), place, path) : value);
             if (value instanceof Defaults chosen) {
@@ -170,6 +176,16 @@ public final class SettingsReader {
             }
         });
         return record;
+    }
+
+    /** An empty selector matches every client. A variable without a value must not widen an allow rule like that. */
+    private @Nullable Object selector(@Nullable Object value, String key, boolean allows) {
+        if (value == null) {
+            findings.warn(key + " names an empty environment variable, so the rule "
+                    + (allows ? "matches nobody" : "denies its topics regardless of that name") + "; set the variable");
+        }
+        boolean isMissing = value == null || value.equals(variables.get(key));
+        return allows && isMissing ? Rule.NOBODY : value;
     }
 
     /** Looks ahead, because the local broker is read before these settings. */
@@ -241,7 +257,15 @@ public final class SettingsReader {
         if (broker == null && !findings.concern(key)) {
             Object shown = variables.getOrDefault(key, name.toString());
             String field = key.substring(bridge.length() + 1);
-            findings.refuse(bridge, field + " '" + Findings.shown(shown.toString()) + "' not found in remotes config");
+            Stream<String> listener = key.endsWith(".source") ? Stream.of(BrokerSettings.LISTENER) : Stream.empty();
+            String hint = Stream.concat(brokers.keySet().stream().sorted(), listener)
+                    .filter(known ->
+                            known.equalsIgnoreCase(shown.toString()) || NearestName.isTypo(shown.toString(), known))
+                    .findFirst()
+                    .map(known -> "; the nearest known name is '" + known + "'")
+                    .orElse("");
+            findings.refuse(
+                    bridge, field + " '" + Findings.shown(shown.toString()) + "' not found in remotes config" + hint);
         }
         return broker == null ? standIn(name) : broker;
     }

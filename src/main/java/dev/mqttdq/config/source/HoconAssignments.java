@@ -24,6 +24,12 @@ final class HoconAssignments {
     private final List<String> warnings = new ArrayList<>();
     private final Matcher matcher;
 
+    /** All tokens so far except separators, to compare the blocks in lists. */
+    private final StringBuilder consumed = new StringBuilder();
+
+    /** By their full path. Replacing a list of blocks, such as ACL rules, loses them however its key is written. */
+    private final Map<String, Assignment> listsOfBlocks = new HashMap<>();
+
     /** Empty at the end of the text. */
     private String token = "";
 
@@ -36,6 +42,13 @@ final class HoconAssignments {
     private static final class Block {
         final Map<String, Block> blocks = new HashMap<>();
         final Map<String, Assignment> assignments = new HashMap<>();
+
+        /** Ends with a dot, except at the top level. */
+        final String path;
+
+        Block(String path) {
+            this.path = path;
+        }
     }
 
     private record Assignment(int line, List<String> value) {}
@@ -47,11 +60,14 @@ final class HoconAssignments {
     static List<String> warnings(String text) {
         HoconAssignments reader = new HoconAssignments(text);
         reader.advance();
-        reader.readBlock(new Block());
+        reader.readBlock(new Block(""));
         return reader.warnings;
     }
 
     private void advance() {
+        if (!isAt("\n,")) {
+            consumed.append(token);
+        }
         line += (int) token.chars().filter(character -> character == '\n').count();
         do {
             token = matcher.find() ? matcher.group() : "";
@@ -90,7 +106,12 @@ final class HoconAssignments {
         if (value.isEmpty()) {
             return;
         }
-        Assignment earlier = block.assignments.put(key, new Assignment(start, value));
+        Assignment assignment = new Assignment(start, value);
+        Assignment earlier = block.assignments.put(key, assignment);
+        if (value.stream().anyMatch(part -> part.startsWith("{"))) {
+            Assignment elsewhere = listsOfBlocks.put(block.path + key, assignment);
+            earlier = earlier == null ? elsewhere : earlier;
+        }
         boolean mayKeepEarlier = appends || value.stream().anyMatch(part -> part.startsWith("${"));
         if (earlier != null && !mayKeepEarlier && !earlier.value().equals(value)) {
             warn(
@@ -100,15 +121,21 @@ final class HoconAssignments {
         }
     }
 
-    /** Returns the tokens of a value, without those of its blocks. */
+    /** Returns the tokens of a value, without those of its blocks. A block in a list is one token. */
     private List<String> readValue(Block block, String key) {
         List<String> value = new ArrayList<>();
         int openLists = 0;
         boolean startsItem = true;
         for (; !token.isEmpty() && (openLists > 0 || !isAt("\n,}")); advance()) {
             if (token.equals("{")) {
+                int from = consumed.length();
                 advance();
-                readBlock(openLists > 0 ? new Block() : block.blocks.computeIfAbsent(key, name -> new Block()));
+                if (openLists > 0) {
+                    readBlock(new Block("[" + from + "]."));
+                    value.add(consumed.substring(from));
+                } else {
+                    readBlock(block.blocks.computeIfAbsent(key, name -> new Block(block.path + name + ".")));
+                }
                 continue;
             }
             if (startsItem && FALSE_QUOTES.indexOf(token.charAt(0)) >= 0) {

@@ -9,12 +9,21 @@ import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.TopicFilter;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Warns of the listener's users and ACL rules that cannot decide anything. */
 final class IneffectiveAcl {
 
     private static final String RULES = "queues.listener.rules";
+
+    private static final List<FilterLevels> QUEUES = List.of(new FilterLevels("$queue/#"), new FilterLevels("$q/#"));
+
+    /** The wildcards of shells, regular expressions and MQTT. A + or # within a name is likely to be literal. */
+    private static final Pattern PATTERN = Pattern.compile("[*?]|^\\^|(^|[-_/.])[#+]$");
 
     private IneffectiveAcl() {}
 
@@ -63,21 +72,93 @@ final class IneffectiveAcl {
                 && rule.topics().stream().anyMatch(topic -> topic.contains(ClientPlaceholders.USERNAME))) {
             findings.warn(key + " uses ${username}, which anonymous clients lack; add queues.listener.users");
         }
-        if (rule.allow()
-                && !hasCertificates
-                && rule.username() != null
-                && !ClientPlaceholders.occurIn(rule.username())
-                && !listener.users().containsKey(rule.username())) {
-            findings.warn(key + " has no effect, because its username is not in queues.listener.users; add that user,"
-                    + " or omit username to match all clients");
-            return;
+        warnOfQueueTopics(rules, rule, key, findings);
+        // The binder has warned of the variable of a rule that selects nobody.
+        if (!rule.selectsNobody()) {
+            unmatchable(listener, rule)
+                    .or(() -> shadowed(rules, index))
+                    .ifPresent(warning -> findings.warn(key + " " + warning));
         }
-        IntStream.range(0, index)
+    }
+
+    /** Why the rule matches no client, or none of those that it was written for. */
+    private static Optional<String> unmatchable(Listener listener, Rule rule) {
+        String username = rule.username();
+        boolean isAccount = username != null && listener.users().containsKey(username);
+        if ((!isAccount && looksLikePattern(username)) || looksLikePattern(rule.clientId())) {
+            return Optional.of("matches no intended client, because its username and clientid are compared exactly,"
+                    + " without wildcards; write one rule for each name, or omit the key to match all clients");
+        }
+        if (!new RuleClient().narrowTo(rule)) {
+            return Optional.of("has no effect, because no client can match its username and clientid; correct them");
+        }
+        if (listener.ssl().requiresClientCertificate()) {
+            return Optional.empty();
+        }
+        if (username != null && !isAccount && !ClientPlaceholders.occurIn(username)) {
+            return Optional.of("has no effect, because its username is not in queues.listener.users; "
+                    + (rule.allow()
+                            ? "add that user, or omit username to match all clients"
+                            : "correct the name, or remove the rule"));
+        }
+        boolean needsUsername =
+                username != null || (rule.clientId() != null && rule.clientId().contains(ClientPlaceholders.USERNAME));
+        return needsUsername && !isAccount && listener.users().keySet().stream().noneMatch(user -> selects(rule, user))
+                ? Optional.of("has no effect, because it needs a user name, and matches none in queues.listener.users")
+                : Optional.empty();
+    }
+
+    private static boolean selects(Rule rule, String user) {
+        RuleClient client = new RuleClient();
+        return client.unify(ClientPlaceholders.USERNAME, user) && client.narrowTo(rule);
+    }
+
+    private static boolean looksLikePattern(@Nullable String selector) {
+        return selector != null && PATTERN.matcher(selector).find();
+    }
+
+    /** How an earlier rule with the opposite effect defeats this one. */
+    private static Optional<String> shadowed(List<Rule> rules, int index) {
+        Rule rule = rules.get(index);
+        OptionalInt covering = IntStream.range(0, index)
                 .filter(earlier -> rules.get(earlier).allow() != rule.allow() && covers(rules.get(earlier), rule))
-                .findFirst()
-                .ifPresent(earlier ->
-                        findings.warn("%s has no effect, because %s[%d] matches first; put it before that rule"
-                                .formatted(key, RULES, earlier)));
+                .findFirst();
+        if (covering.isPresent()) {
+            return Optional.of("has no effect, because %s[%d] matches first; put it before that rule"
+                    .formatted(RULES, covering.getAsInt()));
+        }
+        if (rule.allow() || isFinalCatchAll(rules, index)) {
+            return Optional.empty();
+        }
+        return DefeatedDenyRules.defeating(rules, index).stream()
+                .mapToObj(earlier -> ("does not deny all of its topics, because %s[%d] matches first and allows some;"
+                                + " put it before that rule")
+                        .formatted(RULES, earlier))
+                .findFirst();
+    }
+
+    /** Such a rule only spells out the default, so the earlier rules are meant as its exceptions. */
+    private static boolean isFinalCatchAll(List<Rule> rules, int index) {
+        Rule deny = rules.get(index);
+        return deny.username() == null
+                && deny.clientId() == null
+                && deny.topics().stream().allMatch(topic -> topic.matches("(\\$[^/{]+/)?#"))
+                && rules.subList(index, rules.size()).stream()
+                        .noneMatch(later -> later.allow() && later.publish() == deny.publish());
+    }
+
+    /** Consumers subscribe to a queue's topic, so a rule for publishing was probably meant for both. */
+    private static void warnOfQueueTopics(List<Rule> rules, Rule rule, String key, Findings findings) {
+        boolean lacksCounterpart = PublishAccess.topics(rule)
+                .filter(topic -> QUEUES.stream().anyMatch(topic::overlaps))
+                .anyMatch(topic -> rules.stream()
+                        .filter(other -> other.allow() && !other.publish())
+                        .flatMap(PublishAccess::topics)
+                        .noneMatch(topic::overlaps));
+        if (rule.allow() && rule.publish() && lacksCounterpart) {
+            findings.warn(key + " names a queue, but a rule with publish = true does not allow subscribing; move that"
+                    + " topic to a rule without publish");
+        }
     }
 
     /** A deny rule that stops nothing in its own direction was probably meant for the other one. */
@@ -116,6 +197,7 @@ final class IneffectiveAcl {
 
     private static boolean covers(Rule earlier, Rule later) {
         return earlier.publish() == later.publish()
+                && !earlier.selectsNobody()
                 && (earlier.username() == null || earlier.username().equals(later.username()))
                 && (earlier.clientId() == null || earlier.clientId().equals(later.clientId()))
                 && later.topics().stream()

@@ -77,7 +77,7 @@ public final class PublishAccess {
             boolean applies = selector == null
                     || selector.equals(user)
                     || (rule.allow() && user != null && ClientPlaceholders.occurIn(selector));
-            if (!rule.publish() || !applies) {
+            if (!rule.publish() || !applies || rule.selectsNobody()) {
                 continue;
             }
             for (String written : rule.topics()) {

@@ -34,7 +34,9 @@ class ListenerRulesTest {
                 .replace("USER", "users.a = \"" + HASH + "\"")
                 .replace("FILES", "ssl { certfile = c, keyfile = k }")
                 .replace("PEER", "ssl { cacertfile = ca, verify = verify_peer }");
-        return ConfigurationLoader.ofFile(Files.writeString(directory.resolve("a.conf"), SITE + text), name -> null);
+        return ConfigurationLoader.ofFile(
+                Files.writeString(directory.resolve("a.conf"), SITE + text),
+                name -> name.equals("EMQXDQ_BLANK") ? "" : null);
     }
 
     @ParameterizedTest
@@ -44,6 +46,9 @@ class ListenerRulesTest {
                 "address = localhost, USER, rules = [{ clientid = \"${username}\", ALLOW [\"d/${clientid}\"] }]",
                 "FILES, PEER, rules = [{ username = b, ALLOW [\"d/b\"] }]",
                 "FILES, PEER, rules = [{ username = b, DENY [\"#\"] }, { ALLOW [\"d/${username}/#\"] }]",
+                "allow_anonymous = true, rules = [{ ALLOW [\"d/#\"] }, { DENY [\"#\"] }]",
+                "allow_anonymous = true, rules = [{ clientid = \"a#1\", ALLOW [\"d/#\"] }]",
+                "OPEN, rules += { ALLOW [\"d/x\"] }",
                 "OPEN, port = 1883"
             })
     void accepts(String listener) throws IOException {
@@ -62,6 +67,15 @@ class ListenerRulesTest {
             listener.rules = [{ ALLOW ["d/%u/#"] }] | write ${username}
             listener.rules = [{ ALLOW ["d/${client_id}/#"] }] | write ${clientid}
             listener.rules = [{ ALLOW ["d/${username}/#"] }] | anonymous clients lack
+            listener { FILES, PEER, rules = [{ ALLOW ["d/${username}/#"] }, { username = b, DENY ["#"] }] } | rules[1] does not deny all of its topics, because queues.listener.rules[0]
+            listener { USER, rules = [{ username = b, DENY ["#"] }, { ALLOW ["d/#"] }] } | rules[0] has no effect, because its username is not in
+            listener.rules = [{ DENY ["d/x"] }], listener.rules = [{ ALLOW ["d/#"] }] | only the last value counts
+            listener { rules = [{ DENY ["d/x"] }] }, listener.rules = [{ ALLOW ["d/#"] }] | only the last value counts
+            listener.rules = [{ username = "${EMQXDQ_BLANK}", ALLOW ["#"] }] | so the rule matches nobody
+            listener.rules = [{ clientid = "${EMQXDQ_BLANK}", DENY ["#"] }] | denies its topics regardless
+            listener.rules = [{ clientid = "pump-*", ALLOW ["d/#"] }] | compared exactly
+            listener { FILES, PEER, rules = [{ username = "pump-+", DENY ["#"] }] } | compared exactly
+            listener.rules = [{ ALLOW ["d/#", "$queue/cmd"] }] | does not allow subscribing
             listener { USER } | plain text
             listener { USER, FILES, PEER, ssl.port = 8884 } | plain text
             listener { USER, FILES, PEER } | users and allow_anonymous have no effect
@@ -81,6 +95,11 @@ class ListenerRulesTest {
             listener { FILES, ssl.port = 1884 } | must differ from port
             listener { FILES, ssl.cacertfile = ca } | needs ssl.verify = verify_peer
             listener { FILES, ssl.verify = verify_peer } | ssl.cacertfile: is required
+            listener { FILES, ssl.crlfile = l } | ssl.crlfile: needs ssl.verify = verify_peer
+            listener { FILES, ssl.password = p } | Spring SSL bundle
+            listener.users.pump3.site = "{noop}p" | quote the name
+            bridges.up.source = Listener | the nearest known name is 'listener'
+            bridges.up.remote = Cloud | the nearest known name is 'cloud'
             listener { OPEN, port = 18830 } | must not create a loop
             listener { allow_anonymous = true, port = 1883, rules = [{ ALLOW ["#"] }] }, local.server = localhost | must not create a loop
             listener.max_packet_size = 1MB | local.max_packet_size
@@ -102,6 +121,10 @@ class ListenerRulesTest {
             users.a = "${EMQXDQ_A}", rules = [{ ALLOW ["d/#"] }] | set their variables
             USER, rules = [{ username = b, ALLOW ["d/#"] }] | no rule
             USER, rules = [{ ALLOW ["${username}/#"] }] | no rule
+            USER, rules = [{ username = "${EMQXDQ_BLANK}", ALLOW ["#"] }] | no rule
+            USER, rules = [{ clientid = "${EMQXDQ_BLANK}", ALLOW ["#"] }] | no rule
+            USER, rules = [{ clientid = "${EMQXDQ_UNSET}", ALLOW ["#"] }] | no rule
+            USER, rules = [{ username = "${EMQXDQ_BLANK}", DENY ["#"] }, { ALLOW ["#"] }] | no rule
             USER, rules = [{ DENY ["d/#"] }, { ALLOW ["#"] }] | no rule
             allow_anonymous = true, rules = [{ ALLOW ["d/${username}"] }] | no rule
             """)
