@@ -51,7 +51,7 @@ async function editsUsersAndRules() {
   await rule.getByRole('button', {name: 'Move up'}).click();
   assert.equal(await rule.getByLabel('Effect').inputValue(), 'allow');
   await look('form');
-  await save(/Set the password of fan\.2.*listener\.users\.pump-7/s);
+  await save(/Grant access to fan\.2.*listener\.users\.pump-7/s);
 
   assert.match(readFileSync(file, 'utf8'), /# Stays\..*\{bcrypt\}/s);
   assert.doesNotMatch(readFileSync(file, 'utf8') + await page.content(), /s3cret/);

@@ -47,7 +47,6 @@ export function Editor({place: [section, name], config, current, bridges, done})
   if (!base) {
     return html`<p class="loading">${failure ?? 'Loading the configuration …'}</p>`;
   }
-  const users = Object.entries(tree.listener?.users ?? {}).filter(([user, hash]) => hash !== base.tree.listener.users?.[user]).map(([user]) => user);
   return html`
     <${Head} base=${base} section=${section} broken=${broken} />
     <${Banners} config=${config} current=${current} />
@@ -69,7 +68,7 @@ export function Editor({place: [section, name], config, current, bridges, done})
     <${Confirm} open=${Boolean(plan)} title="Review changes" danger=${plan?.disabled.length > 0}
                 action=${plan?.disabled.length > 0 ? 'Save and purge' : 'Save'}
                 onClose=${() => setPlanned(null)} onConfirm=${save}>
-      ${plan && html`<${Plan} change=${plan} bridges=${bridges} source=${base.source} users=${users} />`}
+      ${plan && html`<${Plan} change=${plan} bridges=${bridges} source=${base.source} />`}
     <//>`;
 }
 
@@ -137,7 +136,7 @@ function TextForm({config: {tree, readOnly, edit}, broken, setBroken}) {
 }
 
 /** What the service would do, for those who decide. */
-function Plan({change, bridges, source, users = []}) {
+function Plan({change, bridges, source}) {
   const purged = change.disabled.map(name => {
     const bridge = bridges.find(one => one.name === name);
     return `${name} (${some(bridge ? waiting(bridge) : 0, 'message')})`;
@@ -150,7 +149,9 @@ function Plan({change, bridges, source, users = []}) {
     ['Rebuild', change.rebuilt, 'reconnects and keeps its backlog'],
     ['Reconfigure', change.reconfigured, 'without reconnecting'],
     ['Remove', without(change.removed, Object.values(change.renamed)), 'the queue stays on disk, as an orphan'],
-    ['Set the password of', users, 'connections with a former password are closed'],
+    ['Grant access to', change.users_added ?? [], 'these users can log in to the listener'],
+    ['Replace the password of', change.passwords_changed ?? [], 'connections with the current password are closed'],
+    ['Widen the permissions of', change.permissions_widened ?? [], 'an allow rule is added, or a deny rule is lifted'],
     ['Remove the settings', change.removed_settings ?? [], 'they are deleted from the file'],
     ['Purge the queue of', purged, 'disabling a bridge deletes its backlog'],
   ].filter(([, bridges]) => bridges.length > 0);

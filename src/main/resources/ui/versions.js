@@ -65,7 +65,8 @@ export function Versions({config, bridges, plan: Plan, done}) {
             <span class="muted">from ${from}</span></li>`)}
       </ul>
     </section>
-    <${Confirm} open=${planned !== null} title=${`Restore version ${planned?.version}?`} danger=${planned?.change.disabled.length > 0}
+    <${Confirm} open=${planned !== null} title=${`Restore version ${planned?.version}?`}
+                danger=${['disabled', 'users_added', 'passwords_changed', 'permissions_widened'].some(list => planned?.change[list]?.length > 0)}
                 action="Restore" onClose=${() => setPlanned(null)} onConfirm=${() => goBack(planned.version)}>
       ${planned && html`<${Plan} change=${planned.change} bridges=${bridges} source=${base.source} />`}
     <//>`;

@@ -70,6 +70,9 @@ class ConfigurationController {
             Collection<String> reconfigured,
             boolean queues,
             List<String> removedSettings,
+            List<String> usersAdded,
+            List<String> passwordsChanged,
+            List<String> permissionsWidened,
             List<String> notices) {}
 
     record Versions(List<Version> versions) {}
@@ -158,8 +161,11 @@ class ConfigurationController {
                 diff.bridges(Kind.SENDING_ONLY),
                 diff.queues(),
                 change.removed(),
+                change.access().usersAdded(),
+                change.access().passwordsChanged(),
+                change.access().permissionsWidened(),
                 Stream.concat(
-                                messagesOf(before, change),
+                                Stream.concat(messagesOf(before, change), change.access().notices().stream()),
                                 change.notices().stream().map(Notice::text))
                         .toList()));
     }

@@ -65,6 +65,7 @@ public final class ConfigurationWriter {
      * @param generation the active generation: after a write, the new one
      * @param renamed the former name of each bridge that takes over a backlog, by its new name
      * @param removed the settings that leave the file, apart from whole bridges
+     * @param access how it widens access to the listener
      * @param notices warnings and errors about the new configuration
      */
     public record Change(
@@ -72,6 +73,7 @@ public final class ConfigurationWriter {
             ConfigurationDiff diff,
             Map<String, String> renamed,
             List<String> removed,
+            AccessChanges access,
             List<Notice> notices) {}
 
     /** How a text changes the sections other than {@code bridges}, {@code remotes} and {@code local}. */
@@ -222,6 +224,7 @@ public final class ConfigurationWriter {
                     change.diff(),
                     change.renamed(),
                     change.removed(),
+                    change.access(),
                     Stream.concat(change.notices().stream(), problems).toList());
         });
     }
@@ -356,10 +359,17 @@ public final class ConfigurationWriter {
         }
         List<String> removed = TreeChanges.removed(
                 settingsOf(service.activeFile()), settingsOf(ConfigFileFormats.parse(name(), candidate)));
+        AccessChanges access = AccessChanges.between(
+                service.current().queues().listener(), next.queues().listener());
         return service.withResources(
                 next,
                 () -> new Change(
-                        service.state().generation(), diff, Collections.unmodifiableMap(renamed), removed, notices));
+                        service.state().generation(),
+                        diff,
+                        Collections.unmodifiableMap(renamed),
+                        removed,
+                        access,
+                        notices));
     }
 
     private <T> T serialized(Supplier<T> task) {

@@ -1,0 +1,78 @@
+package dev.mqttdq.config.reload;
+
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
+import dev.mqttdq.config.validation.DefeatedDenyRules;
+import dev.mqttdq.config.value.ClientPlaceholders;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * How a new configuration widens access to the listener. An earlier version of the file also brings back the users and
+ * passwords that were revoked since.
+ *
+ * @param usersAdded the users who get an account
+ * @param passwordsChanged the users whose password hash is replaced
+ * @param permissionsWidened the users who are named in a new allow rule, or in a deny rule that no longer decides
+ * @param notices the changes that concern no single user
+ */
+public record AccessChanges(
+        List<String> usersAdded, List<String> passwordsChanged, List<String> permissionsWidened, List<String> notices) {
+
+    static AccessChanges between(Listener before, Listener after) {
+        List<String> added = new ArrayList<>();
+        List<String> changed = new ArrayList<>();
+        after.users().forEach((user, hash) -> {
+            if (!before.users().containsKey(user)) {
+                added.add(user);
+            } else if (!hash.equals(before.users().get(user))) {
+                changed.add(user);
+            }
+        });
+        List<String> notices = new ArrayList<>();
+        if (after.allowAnonymous() && !before.allowAnonymous()) {
+            notices.add("The listener will accept anonymous clients");
+        }
+        if (before.ssl().crlfile() != null
+                && after.ssl().requiresClientCertificate()
+                && !before.ssl().crlfile().equals(after.ssl().crlfile())) {
+            notices.add("The listener's ssl.crlfile is removed or replaced, so revoked devices may regain access");
+        }
+        if (before.ssl().requiresClientCertificate() && !after.ssl().requiresClientCertificate()) {
+            notices.add("The listener will no longer require client certificates");
+        }
+        return new AccessChanges(added, changed, widened(before, after), notices);
+    }
+
+    private static List<String> widened(Listener before, Listener after) {
+        Set<Rule> formerRules = new HashSet<>(before.rules());
+        Stream<Rule> granted = after.rules().stream().filter(rule -> rule.allow() && !formerRules.contains(rule));
+        Set<Rule> lifted = effectiveDenyRules(before.rules());
+        lifted.removeAll(effectiveDenyRules(after.rules()));
+        Stream<Rule> deleted = before.rules().stream()
+                .filter(rule -> !rule.allow() && !after.rules().contains(rule));
+        return Stream.of(granted, lifted.stream(), deleted)
+                .flatMap(rules -> rules)
+                .filter(rule -> !rule.selectsNobody())
+                .map(Rule::username)
+                .filter(Objects::nonNull)
+                .filter(user -> after.users().containsKey(user)
+                        || (after.ssl().requiresClientCertificate() && !ClientPlaceholders.occurIn(user)))
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private static Set<Rule> effectiveDenyRules(List<Rule> rules) {
+        return new HashSet<>(IntStream.range(0, rules.size())
+                .filter(index -> !rules.get(index).allow()
+                        && DefeatedDenyRules.defeating(rules, index).isEmpty())
+                .mapToObj(rules::get)
+                .toList());
+    }
+}
