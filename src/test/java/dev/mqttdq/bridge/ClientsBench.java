@@ -97,7 +97,7 @@ final class ClientsBench {
                         .formatted(median, ratios[ratios.length / 2], ratios[0], ratios[ratios.length - 1]);
     }
 
-    private static ProcessBuilder client(String program, Mosquitto broker, String... arguments) {
+    static ProcessBuilder client(String program, Mosquitto broker, String... arguments) {
         List<String> line = new ArrayList<>(List.of(program, "-p", Integer.toString(broker.port()), "-q", "1"));
         line.addAll(List.of(arguments));
         return new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT);

@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.mqtt.transport.NativeCrypto;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.Mosquitto;
@@ -45,7 +46,8 @@ import org.springframework.util.FileSystemUtils;
  * Logs devices in to a fresh service, first two at a time and then all at once, while a connected device publishes.
  * Each has its own account and loopback address, and retries a second after a failure.
  *
- * <p>Arguments: devices (2000), {@code tls} or {@code plain}, a device's connect timeout in seconds (30).
+ * <p>Arguments: devices (2000), {@code tls} or {@code plain}, a device's connect timeout in seconds (30), and optionally
+ * {@code shared}: all devices then use one account, and the launcher runs as on a small machine.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the channel, which causes a retry.
 public final class LoginBench {
@@ -54,6 +56,7 @@ public final class LoginBench {
 
     private final int devices;
     private final int timeoutSeconds;
+    private final boolean shared;
     private final int port = Ports.free();
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final AtomicInteger started = new AtomicInteger();
@@ -61,7 +64,8 @@ public final class LoginBench {
     private final AtomicInteger connected = new AtomicInteger();
     private final @Nullable SSLContext tls;
 
-    private LoginBench(int devices, int timeoutSeconds, @Nullable SSLContext tls) {
+    private LoginBench(int devices, int timeoutSeconds, boolean shared, @Nullable SSLContext tls) {
+        this.shared = shared;
         this.devices = devices;
         this.timeoutSeconds = timeoutSeconds;
         this.tls = tls;
@@ -71,6 +75,10 @@ public final class LoginBench {
         int devices = args.length > 0 ? Integer.parseInt(args[0]) : 2_000;
         boolean plain = args.length > 1 && args[1].equals("plain");
         int timeout = args.length > 2 ? Integer.parseInt(args[2]) : 30;
+        boolean shared = args.length > 3 && args[3].equals("shared");
+        // The devices share the processors with the service, so their handshakes should cost little.
+        NativeCrypto.OF_PROCESS.enable();
+        NativeCrypto.OF_PROCESS.install();
         Path directory = Files.createTempDirectory("login-bench");
         try (Mosquitto remote = BridgeBench.broker()) {
             CertificateAuthority authority = CertificateAuthority.create(directory, "ca");
@@ -79,7 +87,7 @@ public final class LoginBench {
             SSLContext tls = plain
                     ? null
                     : SslBundle.of(new PemSslStoreBundle(null, trusted)).createSslContext();
-            String config = config(remote, devices)
+            String config = config(remote, shared ? 0 : devices)
                     + (plain
                             ? ""
                             : "listener.ssl { certfile = \"%s\", keyfile = \"%s\" }\n"
@@ -87,8 +95,9 @@ public final class LoginBench {
             System.out.println(
                     "| Logins at once | Connected | Attempts | Seconds | Processor seconds | PUBACK p99, ms | Maximum, ms |");
             System.out.println("|---:|---:|---:|---:|---:|---:|---:|");
-            double needed = new LoginBench(devices, timeout, tls).run(directory.resolve("calm"), config, 2);
-            double used = new LoginBench(devices, timeout, tls).run(directory.resolve("storm"), config, devices);
+            double needed = new LoginBench(devices, timeout, shared, tls).run(directory.resolve("calm"), config, 2);
+            double used =
+                    new LoginBench(devices, timeout, shared, tls).run(directory.resolve("storm"), config, devices);
             System.out.printf("%nProcessor time, relative to one login each: %.2f%n", used / needed);
         } finally {
             FileSystemUtils.deleteRecursively(directory);
@@ -113,8 +122,10 @@ public final class LoginBench {
 
     /** Returns the service's processor time, in seconds. */
     private double run(Path data, String config, int atOnce) throws Exception {
-        try (ServiceProcess service = ServiceProcess.builder("login-bench", data)
-                .program(Launch.java(List.of("-Xmx256m")))
+        ServiceProcess.Builder builder = ServiceProcess.builder("login-bench", data);
+        try (ServiceProcess service = (shared
+                        ? Launch.LOW_MEMORY.applyTo(builder)
+                        : builder.program(Launch.java(List.of("-Xmx256m"))))
                 .config(config + "listener.port = " + port)
                 .start()
                 .awaitReady()) {
@@ -171,10 +182,10 @@ public final class LoginBench {
         return (System.nanoTime() - start) / 1e6;
     }
 
-    private static ConnectBuilder login(ConnectBuilder connect, int device) {
+    private ConnectBuilder login(ConnectBuilder connect, int device) {
         return connect.clientId("d" + device)
                 .keepAlive(0)
-                .username("d" + device)
+                .username("d" + (shared ? 0 : device))
                 .password(PASSWORD.getBytes(StandardCharsets.UTF_8));
     }
 
