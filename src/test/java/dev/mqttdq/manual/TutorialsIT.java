@@ -92,7 +92,7 @@ class TutorialsIT {
     @RequiresPrograms("openssl")
     void securingDevices() throws Exception {
         ManualPage page = withFreePorts("docs/bridges/securing-devices.md");
-        assertThat(page.blocks("sh")).hasSize(6);
+        assertThat(page.blocks("sh")).hasSize(9);
         Files.writeString(directory.resolve("site.conf"), page.blocks("hocon").get(0));
         Path output = directory.resolve("steps.txt");
         try (UserShell shell = shell()) {
