@@ -94,6 +94,26 @@ class JournalFileTest {
         assertThat(fsyncs).hasValue(2);
     }
 
+    /** Linux reports a failed write only once, so the fsync itself succeeds. */
+    @Test
+    void anFsyncFailsIfAnotherMembersWriteFailedDuringIt() {
+        add(first);
+        disk.watch(new FaultyDisk.Watcher() {
+            @Override
+            public void duringDataSync(Path synced) {
+                assertThatThrownBy(() -> add(second)).hasMessageContaining("Input/output error");
+            }
+
+            @Override
+            public void beforeWrite(Path written, long position, ByteBuffer bytes) throws IOException {
+                throw new IOException("Input/output error");
+            }
+        });
+
+        assertThatThrownBy(() -> first.sync(false)).hasMessageContaining("Input/output error");
+        assertThat(first.isSynced()).isFalse();
+    }
+
     @Test
     void theRingStopsAtAnotherMembersEntryUntilThatIsReleased() throws IOException {
         for (int page = 0; page < 40 && add(second); page++) {
