@@ -8,9 +8,9 @@ import java.util.List;
 /** Earlier releases, built from the Git history on first use. {@code -Dreleases.dir} keeps the builds outside {@code target}. */
 public final class Releases {
 
-    /** The commits of versions 0.1.0 to 0.6.0. */
+    /** The commits of versions 0.1.0 to 0.7.0. */
     public static final List<String> ALL =
-            List.of("9966f4f", "a2d9aea", "423ecbbd", "691928e9", "741382d0", "c08f05df");
+            List.of("9966f4f", "a2d9aea", "423ecbbd", "691928e9", "741382d0", "c08f05df", "a4d19e65");
 
     public static final String LATEST = ALL.get(ALL.size() - 1);
 

@@ -59,6 +59,10 @@ class FixtureIT {
         return archives(ReleaseRecorder.UNNAMED_CONTAINER);
     }
 
+    static List<String> sharedJournal() throws IOException {
+        return archives(ReleaseRecorder.SHARED_JOURNAL);
+    }
+
     private static List<String> archives(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString())
@@ -143,6 +147,7 @@ class FixtureIT {
 
     @ParameterizedTest
     @MethodSource("batchesAndReplay")
+    @Tag("slow")
     @RequiresPrograms("mosquitto")
     void batchedLinksContinueAndDeliveredMessagesCanBeReplayed(String fixture, @TempDir Path directory)
             throws IOException {
@@ -194,6 +199,29 @@ class FixtureIT {
             throws IOException, InterruptedException {
         Path data = restore(ReleaseRecorder.UNNAMED_CONTAINER.resolve(fixture), directory);
         try (UnnamedContainer state = new UnnamedContainer("container-" + fixture, data)) {
+            state.startAndVerify();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("sharedJournal")
+    @Tag("slow")
+    void theSharedJournalOfAKilledReleaseDeliversItsBacklogOnce(String fixture, @TempDir Path directory)
+            throws IOException {
+        verifySharedJournal(fixture, directory, SharedJournal.PARTITIONS);
+    }
+
+    @ParameterizedTest
+    @MethodSource("sharedJournal")
+    @Tag("slow")
+    void theSharedJournalSurvivesAResizeDuringTheUpgrade(String fixture, @TempDir Path directory) throws IOException {
+        verifySharedJournal(fixture, directory, 2);
+    }
+
+    private static void verifySharedJournal(String fixture, Path directory, int partitions) throws IOException {
+        Path data = restore(ReleaseRecorder.SHARED_JOURNAL.resolve(fixture), directory);
+        assertThat(data.resolve(SharedJournal.FILE)).isNotEmptyFile();
+        try (SharedJournal state = new SharedJournal("journal-" + fixture, data, partitions)) {
             state.startAndVerify();
         }
     }

@@ -41,6 +41,7 @@ class ReleaseRecorder {
 
     static final Path GAP_AND_LIMIT = DIRECTORY.resolve("gap-and-limit");
     static final Path UNNAMED_CONTAINER = DIRECTORY.resolve("unnamed-container");
+    static final Path SHARED_JOURNAL = DIRECTORY.resolve("shared-journal");
 
     private static final Set<String> RELEASES_BEFORE_FORMAT_4 = Set.of("9966f4f", "a2d9aea", "423ecbbd");
     private static final Set<String> RELEASES_WITH_ONE_USAGE_TEXT = Set.of("9966f4f", "a2d9aea");
@@ -141,6 +142,19 @@ class ReleaseRecorder {
             old.terminate();
         }
         zip(data, Files.createDirectories(UNNAMED_CONTAINER).resolve(release + ".zip"));
+    }
+
+    @Test
+    void sharedJournal(@TempDir Path directory) throws IOException {
+        assumeFalse(
+                released && Releases.ALL.indexOf(release) < Releases.ALL.indexOf("a4d19e65"),
+                "earlier releases share a journal only with a commit interval");
+        Path data = directory.resolve("data");
+        try (SharedJournal state = new SharedJournal("record-journal", data, SharedJournal.PARTITIONS);
+                ServiceProcess old = start(state.service)) {
+            state.fillAndKill(old);
+        }
+        zip(data, Files.createDirectories(SHARED_JOURNAL).resolve(release + ".zip"));
     }
 
     private ServiceProcess start(ServiceProcess.Builder service) {
