@@ -3,10 +3,12 @@ package dev.mqttdq.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.RequiresPrograms;
+import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.UserShell;
 import java.io.IOException;
 import java.net.URI;
@@ -35,6 +37,66 @@ class TutorialsIT {
 
     @TempDir
     Path directory;
+
+    @Test
+    @Tag("slow")
+    @Tag("ci")
+    void readmeBridge() throws Exception {
+        CertificateAuthority authority = CertificateAuthority.create(directory, "public");
+        try (Mosquitto local = Mosquitto.started();
+                Mosquitto cloud = Mosquitto.builder()
+                        .tls(authority.issue("localhost"))
+                        .user("site-1", "your-password")
+                        .build();
+                UserShell shell = shell()) {
+            cloud.start();
+            ports.put("1883", local.port());
+            ports.put("8883", cloud.tlsPort());
+            ManualPage page = withFreePorts("README.md");
+            Files.writeString(
+                    directory.resolve("bridges.conf"),
+                    page.blocks("hocon").get(0).replace("broker.example.com", "localhost"));
+            String subscribe = "mosquitto_sub -p %d -u site-1 -P your-password -i reader -c -q 1 -t '#' -v "
+                    .formatted(cloud.port());
+            shell.run(subscribe + "-E");
+
+            shell.startJobs(trusting(authority, shell) + page.blocks("sh").get(1));
+            awaitMetric("mqtt_dq_bridge_local_connected", 1);
+            shell.run("mosquitto_pub -p " + local.port() + " -q 1 -t devices/7 -m 21.5");
+
+            assertThat(shell.run(subscribe + "-C 1")).isEqualTo("site-1/devices/7 21.5\n");
+        }
+    }
+
+    /** Returns a command that makes the JVM trust a CA, as it trusts that of a public broker. */
+    private static String trusting(CertificateAuthority authority, UserShell shell) throws Exception {
+        shell.run("'%s' -importcert -noprompt -file '%s' -keystore trusted.p12 -storepass changeit"
+                .formatted(Path.of(System.getProperty("java.home"), "bin", "keytool"), authority.certificate()));
+        return "export JAVA_TOOL_OPTIONS='-Djavax.net.ssl.trustStore=trusted.p12"
+                + " -Djavax.net.ssl.trustStorePassword=changeit'\n";
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("ci")
+    void readmeListener() throws Exception {
+        try (Mosquitto cloud = Mosquitto.started();
+                Subscriber subscriber = Subscriber.to(cloud, "#");
+                UserShell shell = shell()) {
+            ports.put("1883", cloud.port());
+            ManualPage page = withFreePorts("README.md");
+            Files.writeString(
+                    directory.resolve("bridges.conf"),
+                    page.blocks("hocon").get(1).replace("broker.example.com", "localhost") + "listener.port = "
+                            + port("1884"));
+
+            shell.startJobs(page.blocks("sh").get(1));
+            awaitMetric("mqtt_dq_bridge_local_connected", 1);
+            shell.run("mosquitto_pub -h 127.0.0.1 -p " + port("1884") + " -q 1 -t devices/7 -m 21");
+
+            assertThat(subscriber.awaitDistinct(1).arrivals("devices/7")).hasSize(1);
+        }
+    }
 
     @Test
     void gettingStarted() throws Exception {
@@ -105,6 +167,8 @@ class TutorialsIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void queueQuickStart() throws Exception {
         try (Mosquitto broker = Mosquitto.started();
                 UserShell shell = shell()) {
@@ -117,6 +181,8 @@ class TutorialsIT {
 
     @Test
     @RequiresPrograms("node")
+    @Tag("slow")
+    @Tag("ci")
     void mqttJsConsumer() throws Exception {
         Path modules = Programs.mqttJsModules();
         Path link = Files.createSymbolicLink(directory.resolve("node_modules"), modules);
@@ -128,12 +194,16 @@ class TutorialsIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void pahoConsumer() throws Exception {
         consume("python", "consumer.py", "PATH=" + Programs.pythonWithPaho().getParent() + ":$PATH\n");
     }
 
     @Test
     @RequiresPrograms("openssl")
+    @Tag("slow")
+    @Tag("ci")
     void privateCaWithClientCertificate() throws Exception {
         try (Mosquitto local = Mosquitto.started();
                 UserShell shell = shell()) {
