@@ -4,14 +4,20 @@ on:
   push:
     tags: ["v*"]
 permissions:
-  contents: write
+  contents: read
 jobs:
-  release:
+  test:
     runs-on: ubuntu-24.04
+    # .ci/run installs Debian packages as root, and creates namespaces and mounts.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The upgrade tests build earlier releases from the history.
+          fetch-depth: 0
       - name: Check that the tag names this version
         run: |
           version=$(python3 -c 'import xml.etree.ElementTree as xml; print(xml.parse("pom.xml").findtext("{*}version"))')
@@ -19,14 +25,30 @@ jobs:
             echo "::error::The tag is $GITHUB_REF_NAME, but pom.xml has version $version. Correct the tag or the version."
             exit 1
           fi
+      - name: Install Java and Maven
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          apt-get update && apt-get install -y --no-install-recommends openjdk-17-jdk-headless maven
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: Test
+        run: .ci/run
+  release:
+    needs: test
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: "17"
       - name: Install podman and the ARM emulator
         run: sudo apt-get update && sudo apt-get install -y podman qemu-user-static
-      - name: Test
-        run: ./mvnw -B verify
       - name: Build
         run: packaging/release amd64 arm64
       - name: Create the draft
