@@ -43,6 +43,7 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -116,6 +117,8 @@ class ArchitectureTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
+    @Tag("ci")
     void canFail(Rule rule) {
         assertThat(rule.of(OFFENDER).evaluate(OFFENDERS).hasViolation()).isTrue();
     }

@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -28,6 +29,8 @@ import org.springframework.context.ConfigurableApplicationContext;
  * error of each answer from 400 on.
  */
 @RequiresPrograms({"bash", "curl", "jq", "openssl"})
+@Tag("slow")
+@Tag("ci")
 class DocumentedCommandsIT {
 
     private static final Pattern ASSIGNMENTS = Pattern.compile("(?m)(\\w+=.*\\n)+");

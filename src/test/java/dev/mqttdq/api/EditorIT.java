@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -21,6 +22,8 @@ import org.springframework.context.ConfigurableApplicationContext;
  * later ones have no remote.
  */
 @RequiresPrograms("mosquitto")
+@Tag("slow")
+@Tag("ci")
 class EditorIT {
 
     private static final String FILE = """

@@ -35,6 +35,7 @@ import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.eclipse.paho.mqttv5.common.packet.UserProperty;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -186,6 +187,8 @@ class BatchedLinkIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void shrinksTheBatchesThatMosquittoAcknowledgesAndDropsWithMqtt311() {
         Random random = new Random(2);
         service.status().operate("legacy", "pause");

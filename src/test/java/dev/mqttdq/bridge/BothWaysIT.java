@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,6 +55,8 @@ class BothWaysIT {
             """;
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aCommandSurvivesAKilledServiceAndARestartedBroker() {
         ServiceProcess.Builder builder = ServiceProcess.builder("both-ways", directory.resolve("data"))
                 .config(config(UP, DOWN))

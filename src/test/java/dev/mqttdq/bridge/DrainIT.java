@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -78,6 +79,8 @@ class DrainIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void storesTheMessagesQueuedAtTheBrokerFirst() throws IOException {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto remote = Mosquitto.started();
@@ -102,6 +105,8 @@ class DrainIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void reportsAndKeepsTheRemainingBacklog(CapturedOutput output) throws IOException {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto remote = Mosquitto.started();
@@ -171,6 +176,8 @@ class DrainIT {
         }
 
         @Test
+        @Tag("slow")
+        @Tag("ci")
         void leavesNoSubscriptionAtTheLocalBroker() {
             try (Publisher publisher = Publisher.to(local);
                     Subscriber subscriber = Subscriber.to(remote, "drain/#")) {
@@ -191,6 +198,8 @@ class DrainIT {
         }
 
         @Test
+        @Tag("slow")
+        @Tag("ci")
         void aPausedBridgeDoesNotDrainUntilItIsResumed() {
             try (Publisher publisher = Publisher.to(local);
                     Subscriber subscriber = Subscriber.to(remote, "drain/#")) {
@@ -209,6 +218,8 @@ class DrainIT {
         }
 
         @Test
+        @Tag("slow")
+        @Tag("ci")
         void staysDrainedWhenItIsRebuilt() {
             try (Publisher publisher = Publisher.to(local)) {
                 service.bean(ScaleDown.class).drain(AMPLE);
@@ -226,6 +237,8 @@ class DrainIT {
         }
 
         @Test
+        @Tag("slow")
+        @Tag("ci")
         void reportsAnUnreachableLocalBroker() {
             local.stop();
             service.status().await("b", stats -> stats.status().equals("partial"));

@@ -10,10 +10,13 @@ import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @RequiresPrograms("mosquitto")
+@Tag("slow")
+@Tag("ci")
 class LateRenameIT {
 
     @Test

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -89,6 +90,8 @@ class MosquittoImportIT {
 
     /** The manual's procedure for bidirectional topics: mosquitto's bridge is gone before the service starts. */
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void switchingOverCausesNoLoop() throws Exception {
         try (Mosquitto cloud = Mosquitto.started()) {
             try (Mosquitto before = Mosquitto.builder()

@@ -15,10 +15,13 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The example of the reference documents with nothing changed but the addresses. */
+@Tag("slow")
+@Tag("ci")
 class ReferenceExampleIT {
 
     private static final String ADDRESS = "cloud-broker.example.com:8883";

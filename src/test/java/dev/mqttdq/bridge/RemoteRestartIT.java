@@ -13,10 +13,13 @@ import dev.mqttdq.testkit.ScriptedPeer;
 import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.TcpProxy;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A site that bridges in both directions while the remote restarts without persistence. */
+@Tag("slow")
+@Tag("ci")
 class RemoteRestartIT {
 
     private static final String CONFIG = """

@@ -38,6 +38,8 @@ class StatusOfLossIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void survivesABurstAndReportsBrokerDropsAndALostSession() throws Exception {
         try (Mosquitto local = Mosquitto.builder()
                         .lines("max_queued_messages 1000", "sys_interval 1")

@@ -8,6 +8,7 @@ import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.testkit.ServiceProcess;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +17,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import tools.jackson.databind.JsonNode;
 
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
+@Tag("ci")
 class ClusterWithoutSecretIT {
 
     @TempDir

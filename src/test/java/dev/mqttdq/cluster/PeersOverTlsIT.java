@@ -15,12 +15,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** An instance whose API is served with TLS, and which is told of one peer: itself. */
+@Tag("slow")
+@Tag("ci")
 class PeersOverTlsIT {
 
     @TempDir

@@ -21,6 +21,7 @@ import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -115,6 +116,8 @@ class SeveralInstancesIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aFrozenInstanceIsReportedUntilItResumes() {
         ServiceProcess frozen = nodes.get(2);
         frozen.freeze();
@@ -135,6 +138,8 @@ class SeveralInstancesIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aKilledInstanceOrOneWithAWrongSecretIsReportedUntilItRestarts() {
         nodes.get(2).kill();
         try {

@@ -53,6 +53,8 @@ class DefaultsIT {
 
     /** The remote is unreachable during the switch, so both the disk and the old session at the remote hold messages. */
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void switchingToV2KeepsBacklogsSessionsAndQueueTypes() throws IOException {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto remote = Mosquitto.started();

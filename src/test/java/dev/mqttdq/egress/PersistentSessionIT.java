@@ -55,6 +55,8 @@ class PersistentSessionIT {
 
     @ParameterizedTest
     @EnumSource(names = {"V4", "V5"})
+    @Tag("slow")
+    @Tag("ci")
     void connectionResetsCauseNoDuplicates(ProtocolVersion version) throws IOException {
         try (Mosquitto broker = Mosquitto.started();
                 Subscriber subscriber = Subscriber.to(broker, "#");
@@ -81,6 +83,8 @@ class PersistentSessionIT {
 
     /** HiveMQ reports success for every UNSUBSCRIBE, and closes the connection on a publish to a topic that starts with $. */
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void resumesAtHiveMq() {
         try (EmbeddedBroker broker = EmbeddedBroker.started();
                 Subscriber subscriber = Subscriber.to(broker, "t");

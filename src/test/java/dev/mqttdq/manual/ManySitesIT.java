@@ -49,6 +49,8 @@ class ManySitesIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void eachSiteAppearsUnderItsOwnName() {
         Mosquitto cloud = commonBroker();
         Mosquitto central = own(Mosquitto.started());

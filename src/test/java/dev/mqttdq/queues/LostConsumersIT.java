@@ -10,6 +10,7 @@ import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import io.netty.handler.codec.mqtt.MqttVersion;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +56,8 @@ class LostConsumersIT {
 
     @ParameterizedTest
     @ValueSource(ints = {0x80, 0x83, 0x87, 0x90, 0x91, 0x97, 0x99})
+    @Tag("slow")
+    @Tag("ci")
     void rejectedMessagesGoToAnotherConsumer(int code) {
         String queue = "rejects-" + code;
         createFull(queue);
@@ -101,6 +104,8 @@ class LostConsumersIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void messagesOfAHungClientAreRedeliveredAfterItsKeepAlive() {
         createFull("hangs");
         try (WireClient hanging = WireClient.connected(

@@ -68,6 +68,8 @@ class MessageQueuesIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void inheritsNothingFromADeletedQueueOfTheSameName() throws IOException {
         try (QueueService service = start(NO_QUEUES)) {
             QueueClient client = service.subscribe("again").silent();
@@ -138,6 +140,8 @@ class MessageQueuesIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aNewPublisherPropertyChangesTheKeysAndReconnects() {
         String queues = "queues { from_property = \"%s\", declare { state { topic_filter = \"t/#\" } } }";
         try (QueueService service = start(queues.formatted("unknown"));

@@ -39,6 +39,7 @@ import java.util.stream.Stream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -132,6 +133,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void consumersAtDifferentInstancesShareAQueue() {
         String queue = nameAt(nodes.get(1), "shared");
         nodes.get(0).queues().createRegular(queue, "shared/#", "\"dispatch_strategy\": \"round_robin\"");
@@ -154,6 +157,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aLastValueNeverGoesBackwards() {
         String queue = nameAt(nodes.get(1), "values");
         nodes.get(2).queues().create(queue, "values/#", "");
@@ -184,6 +189,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void theOwnerReceivesEveryAcknowledgement() {
         String queue = nameAt(nodes.get(0), "answers");
         String dead = nameAt(nodes.get(1), "dead");
@@ -224,6 +231,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void nothingIsLostWhileTheOwnerIsUnreachable() {
         QueueNode owner = nodes.get(1);
         String queue = nameAt(owner, "killed");
@@ -257,6 +266,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aQueueMovesWithThePeerListAndItsFormerOwnerDeliversTheRest() {
         QueueNode former = nodes.get(2);
         String queue = nameAt(former, "moved");
@@ -299,6 +310,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aSubscriptionCreatesItsQueueAtTheOwner() {
         String other = nameAt(nodes.get(0), "present");
         nodes.get(0).queues().create(other, "present/#", "");
@@ -313,6 +326,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aRelayedConsumerLeavesAnOversizedMessageToOthers() {
         String queue = nameAt(nodes.get(0), "sized");
         nodes.get(0).queues().createRegular(queue, "sized/#", "");
@@ -336,6 +351,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aRenameThatMovesTheQueueIsTransparentToConsumers() {
         String before = nameAt(nodes.get(0), "before");
         String after = nameAt(nodes.get(1), "after");
@@ -353,6 +370,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aMoveKeepsDeadLettersReachableAndDeletingByIdAffectsOnlyTheOwner() {
         QueueNode former = nodes.get(2);
         String queue = nameAt(former, "letters");
@@ -392,6 +411,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aNameInUseAtAnotherInstanceIsRejected() {
         String first = nameAt(nodes.get(0), "first");
         String second = nameAt(nodes.get(1), "second");
@@ -425,6 +446,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aRemoteDeadLetterQueueReceivesEvictedAndLargeMessagesAsNew() {
         String queue = nameAt(nodes.get(0), "evicting");
         String dead = nameAt(nodes.get(1), "evicted");
@@ -453,6 +476,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void anyInstanceExportsTheWholeQueue() {
         String queue = nameAt(nodes.get(0), "export");
         nodes.get(0).queues().createRegular(queue, "export/#", "");
@@ -469,6 +494,8 @@ class OneQueueIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aTransferFromAPeerWithAnotherClockKeepsTheAge() {
         QueueNode owner = nodes.get(0);
         String queue = nameAt(owner, "skewed");

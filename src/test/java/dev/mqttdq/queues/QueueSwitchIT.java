@@ -12,10 +12,13 @@ import dev.mqttdq.testkit.TestBroker;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Queues that come and go while the service runs. */
+@Tag("slow")
+@Tag("ci")
 class QueueSwitchIT {
 
     private static final String ONE =

@@ -15,10 +15,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A queue whose messages take long to open: here a pipe in the place of a file, which opens when something writes to it. */
+@Tag("slow")
+@Tag("ci")
 class SlowOpeningIT {
 
     @TempDir

@@ -126,6 +126,8 @@ class ReplayIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void failsForAPeriodBeforeKeepingWasTurnedOn() {
         configure("bridges.late.queue.keep_delivered = 0");
         service.status().awaitOk("late");
@@ -141,6 +143,8 @@ class ReplayIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void remembersAcrossRestartsWhenKeepingWasTurnedOn(@TempDir Path directory) {
         ServiceProcess.Builder own = ServiceProcess.builder("replay-restart", directory.resolve("data"))
                 .inside();
@@ -176,6 +180,8 @@ class ReplayIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void deletesCopiesByTopicAndTime(@TempDir Path directory) throws Exception {
         Publisher.publishAll(local, 600, 1, "private/a", "private/b");
         awaitKept("private", 1_200);
@@ -221,6 +227,8 @@ class ReplayIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void onlyDeliveredMessagesReturnAndNoneOverwritesTheRetainedValue() {
         try (Publisher publisher = Publisher.to(local)) {
             publisher.publish("state/a", 1);
@@ -254,6 +262,8 @@ class ReplayIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void liveMessagesOvertakeAReplayAndCancellingEndsIt() {
         try (Publisher publisher = Publisher.to(local)) {
             publisher.publishEach(300, 1, "slow/old");
@@ -285,6 +295,8 @@ class ReplayIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void theBacklogEvictsKeptMessagesAndLosesNothing() {
         try (Publisher publisher = Publisher.to(local).payloadBytes(10_000)) {
             publisher.publishEach(60, 1, "small/a");

@@ -124,6 +124,8 @@ class BatchScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aFullReceiverNamesTheCauseAtBothEndsAndLeavesRoomForAnotherSite() {
         Node hub = network.start("hub", RECEIVER + ", buffer_pool_size = 1, queue.max_total_bytes = 2MB");
         Node flood = sender("flood", "");
@@ -152,6 +154,8 @@ class BatchScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aSiteWithABacklogDoesNotDelayAnotherWhileTheReceiverDrainsSlowly() {
         Node hub = network.start(
                 "hub", RECEIVER + ", buffer_pool_size = 1, queue.max_total_bytes = 1MB, max_publish_rate = 10");
@@ -385,6 +389,8 @@ class BatchScenariosTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("slow")
+    @Tag("ci")
     void aMissingOrFullReceiverCausesNoDeadLetter(boolean missing) {
         Node hub = network.start("hub", RECEIVER + ", buffer_pool_size = 1, queue.max_total_bytes = 1MB");
         Node site = sender("site", "hang_up_timeout_s = 10");

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.FileSystems;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -108,18 +106,5 @@ class SimulationTest {
                         Reach.Event.LASTING_POISON_ON_EVERY_TOPIC,
                         Reach.Event.LASTING_DENIED_TOPIC,
                         Reach.Event.LASTING_DIRECTORY_FAILURE);
-    }
-
-    /** Eight seeds, together with {@link EvenSeedsSimulationTest}. */
-    @Test
-    void aSeedReproducesItsRun() {
-        Set<Simulation.Result> results = new HashSet<>();
-        long[] seeds = seeds().limit(4).toArray();
-        for (long seed : seeds) {
-            Simulation.Result first = simulator.run(seed);
-            assertThat(simulator.run(seed)).as("seed %d", seed).isEqualTo(first);
-            results.add(first);
-        }
-        assertThat(results).hasSize(seeds.length);
     }
 }

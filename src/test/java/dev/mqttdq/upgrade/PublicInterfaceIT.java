@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 class PublicInterfaceIT {
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void everyRecordedEntryStillExists(@TempDir Path directory) throws IOException {
         Set<String> missing = recorded();
         missing.removeIf(entry -> entry.startsWith("cli "));

@@ -33,6 +33,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -154,6 +155,8 @@ class VerifierIT {
         "v4/unreadable, 4, ACKNOWLEDGED_NOT_VERIFIED, Allow the account to read",
         "single/ok, 45, ACKNOWLEDGED_NOT_VERIFIED, number of connections is limited"
     })
+    @Tag("slow")
+    @Tag("ci")
     void namesTheCause(String topic, int seconds, Outcome outcome, String cause) {
         // Some causes show only at the timeout. That is short, so a run on a busy machine may need repeating.
         await().untilAsserted(() -> {

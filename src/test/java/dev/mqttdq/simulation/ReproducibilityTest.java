@@ -1,0 +1,33 @@
+package dev.mqttdq.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.FileSystems;
+import java.util.HashSet;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("slow")
+@Tag("ci")
+class ReproducibilityTest {
+
+    private static final int SEEDS = 8;
+
+    @Test
+    void aSeedReproducesItsRun() {
+        assumeTrue(
+                FileSystems.getDefault().supportedFileAttributeViews().contains("unix"),
+                "the simulated disk needs a Unix file system");
+        Set<Simulation.Result> results = new HashSet<>();
+        try (Simulator simulator = new Simulator()) {
+            for (long seed = 1; seed <= SEEDS; seed++) {
+                Simulation.Result first = simulator.run(seed);
+                assertThat(simulator.run(seed)).as("seed %d", seed).isEqualTo(first);
+                results.add(first);
+            }
+        }
+        assertThat(results).hasSize(SEEDS);
+    }
+}
