@@ -15,6 +15,7 @@ import io.fabric8.kubernetes.client.Watcher;
 import io.fabric8.kubernetes.client.WatcherException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -60,6 +61,8 @@ final class ConfigMapWatch implements SmartLifecycle {
     private boolean found;
     private @Nullable String loggedFailure;
     private String reportedResult = "";
+    /** The last message of each Warning whose cause lasts, by reason. */
+    private final Map<String, String> reportedWarnings = new HashMap<>();
     /** The version at the last refresh of the property sources; null also if it did not exist. */
     private @Nullable ConfigMap refreshed;
 
@@ -176,6 +179,21 @@ final class ConfigMapWatch implements SmartLifecycle {
             } else {
                 events.normal("ConfigurationApplied", result);
             }
+        }
+        List<String> unset = configurations.unsetVariables();
+        warnOnce(
+                "VariableNotSet",
+                unset.isEmpty()
+                        ? ""
+                        : "the configuration uses variables that are not set: " + String.join(", ", unset)
+                                + ". Add them to the Secret, and restart the pod unless secrets.asFiles is set");
+        warnOnce("RestartRequired", configurations.pendingRestart().orElse(""));
+    }
+
+    /** An empty message ends the warning. */
+    private void warnOnce(String reason, String message) {
+        if (!message.equals(reportedWarnings.put(reason, message)) && !message.isEmpty()) {
+            events.warning(reason, message);
         }
     }
 

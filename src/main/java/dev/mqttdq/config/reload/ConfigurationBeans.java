@@ -6,6 +6,8 @@ import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.startup.Phases;
 import dev.mqttdq.startup.StartStep;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Clock;
 import java.util.Objects;
 import java.util.concurrent.Executors;
@@ -57,6 +59,13 @@ public class ConfigurationBeans {
     @Bean
     MqttDqProperties mqttDqProperties(ConfigurationService configurations) {
         return new MqttDqProperties(configurations);
+    }
+
+    @Bean
+    MeterBinder unsetVariablesMeter(ConfigurationService configurations) {
+        return registry -> Gauge.builder("mqtt_dq_config_unset_variables", () -> configurations.unsetVariables().size())
+                .description("Variables that the active configuration uses and that are not set")
+                .register(registry);
     }
 
     /** Keeps Spring's binder away from {@link MqttDqProperties}. */

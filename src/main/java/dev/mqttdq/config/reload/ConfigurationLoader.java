@@ -14,8 +14,10 @@ import dev.mqttdq.config.source.ConfigMapSnapshot;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.ConfigMaps;
 import dev.mqttdq.config.source.LastGoodFile;
+import dev.mqttdq.config.source.SecretFiles;
 import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.config.source.SpringSettings;
+import dev.mqttdq.config.source.StartupProperties;
 import dev.mqttdq.config.validation.ConfigurationRules;
 import dev.mqttdq.config.validation.LikelyMistakes;
 import dev.mqttdq.config.value.VariableReference;
@@ -24,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -248,6 +251,24 @@ public final class ConfigurationLoader {
     String resolve(String value) {
         Optional<String> name = VariableReference.nameIn(value);
         return name.isPresent() ? variables.apply(name.get()) : value;
+    }
+
+    /** The names of the variables that a configuration refers to and that are not set, sorted. */
+    List<String> unsetVariables(Configuration configuration) {
+        return configuration.variables().values().stream()
+                .filter(reference -> resolve(reference) == null)
+                .flatMap(reference -> VariableReference.nameIn(reference).stream())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    Set<String> secretFingerprints() {
+        return SecretFiles.fingerprints(environment);
+    }
+
+    StartupProperties startupProperties() {
+        return StartupProperties.of(environment);
     }
 
     private static Optional<String> nonBlank(@Nullable String value) {

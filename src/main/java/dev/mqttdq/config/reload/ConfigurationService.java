@@ -16,6 +16,7 @@ import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.site.SiteIdentity;
 import dev.mqttdq.config.source.ConfigFile;
+import dev.mqttdq.config.source.StartupProperties;
 import dev.mqttdq.config.value.Records;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
@@ -67,6 +69,7 @@ public final class ConfigurationService
     private final ConfigurationSource source;
     private final ScheduledExecutorService thread;
     private final InstantSource clock;
+    private final StartupProperties startedWith;
     private final List<ConfigurationListener> listeners = new CopyOnWriteArrayList<>();
     private final AtomicBoolean reloadScheduled = new AtomicBoolean();
     private final CompletableFuture<Void> complete = new CompletableFuture<>();
@@ -79,11 +82,17 @@ public final class ConfigurationService
     private volatile boolean saving;
     private volatile boolean fileIsEmpty;
     private volatile @Nullable NameChange nameChange;
+    private volatile List<String> unsetVariables = List.of();
     /** Whether cluster mode is active only because of {@link #holdClusterMode}. */
     private volatile boolean clusterModeHeld;
 
     /** The file's fingerprint at the last poll. Only on this service's thread. */
     private String lastPolled = "";
+
+    /** The fingerprints of the secret files at the last read and at the last poll. Only on this service's thread. */
+    private Set<String> secretsRead = Set.of();
+
+    private Set<String> secretsPolled = Set.of();
 
     /** Only on this service's thread. Holds the file's secrets and the names of its variables, but not their values. */
     private Map<String, Object> activeFile = Map.of();
@@ -132,6 +141,8 @@ public final class ConfigurationService
                     Problem.lines(e.problems()));
         }
         lastPolled = lastRead;
+        startedWith = loader.startupProperties();
+        unsetVariables = loader.unsetVariables(loaded);
         String origin = loader.configFile().map(file -> file.path().toString()).orElse("environment");
         state = new ConfigurationState(loaded, 1, origin, now, first);
         loaded.notices().forEach(Notice::log);
@@ -264,6 +275,7 @@ public final class ConfigurationService
                     "no change in the rejected configuration is in effect, including changes to users and passwords:"
                             + " removed users and former passwords stay active until you fix it");
         }
+        pendingRestart().ifPresent(warnings::add);
         if (SiteIdentity.isCommon(active.nodeName()) && active.publishesNodeName()) {
             warnings.add("the node name '" + active.nodeName()
                     + "' is unlikely to be unique, but topics or client IDs contain it;"
@@ -275,6 +287,18 @@ public final class ConfigurationService
             warnings.add(state.source() + ConfigFile.IS_EMPTY);
         }
         return warnings;
+    }
+
+    /** Present while the ConfigMap has changes that only a restart applies. */
+    Optional<String> pendingRestart() {
+        return Optional.of(loader.startupProperties().changedSince(startedWith))
+                .filter(names -> !names.isEmpty())
+                .map(names -> "the changes of " + String.join(", ", names) + " are pending until the next restart");
+    }
+
+    /** The variables that the active configuration refers to, and that were not set when it was loaded. */
+    List<String> unsetVariables() {
+        return unsetVariables;
     }
 
     @Override
@@ -366,6 +390,7 @@ public final class ConfigurationService
 
     private Version readNewest() {
         lastRead = source.fingerprint();
+        secretsRead = loader.secretFingerprints();
         Version newest = source.newest();
         rejectIfTruncated(newest.tree());
         return newest;
@@ -460,6 +485,7 @@ public final class ConfigurationService
             Reload reload = withResources(loaded, () -> {
                 awaitingResources = null;
                 accept(newest, lastRead);
+                unsetVariables = loader.unsetVariables(loaded);
                 return apply(loaded, now);
             });
             markComplete(allSourcesRead);
@@ -531,17 +557,21 @@ public final class ConfigurationService
     }
 
     /**
-     * Reloads if the content of the file has changed, which covers swapped links, replaced files and in-place writes. Two consecutive
-     * polls must agree, so that a partly written file is skipped. Only on this service's thread.
+     * Reloads if the content of the file or of a secret file has changed, which covers swapped links, replaced files
+     * and in-place writes. Two consecutive polls must agree, so that a partly written file is skipped. Only on this
+     * service's thread.
      */
     void pollFile() {
         // Retries after a failed write.
         save();
         source.poll();
         String now = fingerprint();
-        boolean isStable = now.equals(lastPolled);
+        Set<String> secrets = loader.secretFingerprints();
+        boolean isStable = now.equals(lastPolled) && secrets.equals(secretsPolled);
         lastPolled = now;
-        if (isStable && !now.equals(lastRead)) {
+        secretsPolled = secrets;
+        // A removed secret file causes no reload, so that replacing a Secret does not disturb the bridges that use it.
+        if (isStable && (!now.equals(lastRead) || !secretsRead.containsAll(secrets))) {
             reloadNow();
         } else if (isStable && awaitingResources != null && ++pollsSinceRetry >= POLLS_PER_RETRY) {
             pollsSinceRetry = 0;
