@@ -1,6 +1,6 @@
 package dev.mqttdq;
 
-import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.disk.DiskEngine;
@@ -18,14 +18,14 @@ import org.springframework.context.annotation.Configuration;
 class StorageConfiguration {
 
     @Bean
-    Engine engine(ConfigurationService configurations, ConfigurableApplicationContext context, LongSupplier nanoTime) {
-        MigrationMarker migration = new MigrationMarker(configurations.current().dataDir());
-        if (configurations.current().engine().isShared()) {
+    Engine engine(MqttDqProperties properties, ConfigurableApplicationContext context, LongSupplier nanoTime) {
+        MigrationMarker migration = new MigrationMarker(properties.getDataDir());
+        if (properties.getEngine().isShared()) {
             migration.requireNothingLeftBehind();
-            return KafkaEngineLifecycle.create(configurations.current(), context, nanoTime);
+            return KafkaEngineLifecycle.create(properties.current(), context, nanoTime);
         }
         migration.requireAbsent();
-        return new DiskEngine(configurations.current(), InstantSource.system());
+        return new DiskEngine(properties.current(), InstantSource.system());
     }
 
     @Bean

@@ -3,6 +3,7 @@ package dev.mqttdq.bridge;
 import dev.mqttdq.bridge.retained.RunningSources;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.reload.ActiveConfiguration;
+import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
@@ -25,7 +26,7 @@ class BridgeConfiguration {
 
     @Bean
     BridgeManager bridgeManager(
-            ActiveConfiguration configurations,
+            MqttDqProperties properties,
             Engine engine,
             PartitionQueues queues,
             Flows flows,
@@ -33,7 +34,7 @@ class BridgeConfiguration {
             MeterRegistry meters,
             LongSupplier nanoTime,
             Network network) {
-        return manager(configurations, engine, queues, flows, clock, InstantSource.system(), meters, nanoTime, network);
+        return manager(properties, engine, queues, flows, clock, InstantSource.system(), meters, nanoTime, network);
     }
 
     static BridgeManager manager(

@@ -14,7 +14,7 @@ import dev.mqttdq.cluster.view.PeerAccess;
 import dev.mqttdq.cluster.view.PeerClient;
 import dev.mqttdq.cluster.view.PeerRequests;
 import dev.mqttdq.cluster.view.PeerViews;
-import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.engine.Engine;
@@ -49,8 +49,8 @@ class ClusterConfiguration {
     private static final String KUBERNETES_DISCOVERY = "org.springframework.cloud.kubernetes.fabric8.discovery.";
 
     @Bean
-    LocalNode localNode(ConfigurationService configurations, BridgeOperations bridges, Engine engine) {
-        dev.mqttdq.config.Configuration configuration = configurations.current();
+    LocalNode localNode(MqttDqProperties properties, BridgeOperations bridges, Engine engine) {
+        dev.mqttdq.config.Configuration configuration = properties.current();
         return new LocalNode(
                         configuration.nodeName(),
                         bridges::bridges,
@@ -61,10 +61,10 @@ class ClusterConfiguration {
 
     @Bean
     PeerAccess peerAccess(
-            ServerProperties server, SslBundles bundles, ConfigurationService configurations, Environment environment) {
+            ServerProperties server, SslBundles bundles, MqttDqProperties properties, Environment environment) {
         Ssl ssl = server.getSsl();
         PeerAccess access = new PeerAccess(
-                () -> configurations.current().cluster().secret(),
+                () -> properties.getCluster().secret(),
                 // Peers' certificates are verified with the trust store of this instance's own server.
                 Ssl.isEnabled(ssl) ? WebServerSslBundle.get(ssl, bundles).createSslContext() : null,
                 Objects.requireNonNullElse(server.getServlet().getContextPath(), ""));
@@ -72,8 +72,8 @@ class ClusterConfiguration {
         String configured = environment.getProperty("spring.security.user.password", "");
         String password = configured.replaceFirst("^\\{noop}", "");
         boolean plainText = !password.isEmpty() && !configured.matches("\\{(?!noop}).+}.*");
-        warnIfNoSecret(configurations.current().cluster(), plainText);
-        configurations.addListener((before, after, diff) -> {
+        warnIfNoSecret(properties.getCluster(), plainText);
+        properties.addListener((before, after, diff) -> {
             if (!before.cluster().equals(after.cluster())) {
                 warnIfNoSecret(after.cluster(), plainText);
             }
@@ -126,19 +126,18 @@ class ClusterConfiguration {
     /** Who knows whether this instance goes away. */
     @Bean
     Membership membership(
-            ObjectProvider<KubernetesClient> kubernetes, Environment environment, ConfigurationService configurations) {
+            ObjectProvider<KubernetesClient> kubernetes, Environment environment, MqttDqProperties properties) {
         KubernetesClient client = CloudPlatform.KUBERNETES.isActive(environment) ? kubernetes.getIfAvailable() : null;
         if (client == null) {
             return () -> Membership.Outlook.stays("not in Kubernetes, so a scale-down cannot be detected");
         }
-        String pod =
-                environment.getProperty("HOSTNAME", configurations.current().nodeName());
+        String pod = environment.getProperty("HOSTNAME", properties.getNodeName());
         return new StatefulSetMembership(client, pod);
     }
 
     @Bean
-    PeerRequests peerRequests(ConfigurationService configurations, DiscoveredPeers discovered, PeerClient client) {
-        return new PeerRequests(() -> configurations.current().cluster(), discovered::addresses, client);
+    PeerRequests peerRequests(MqttDqProperties properties, DiscoveredPeers discovered, PeerClient client) {
+        return new PeerRequests(properties::getCluster, discovered::addresses, client);
     }
 
     @Bean
@@ -149,16 +148,16 @@ class ClusterConfiguration {
     @Bean
     RemoteQueues queuePeers(
             LocalNode self,
-            ConfigurationService configurations,
+            MqttDqProperties properties,
             PeerClient client,
             Engine engine,
             QueueRegistry registry,
             LongSupplier nanoTime) {
-        Supplier<ClusterSettings> settings = () -> configurations.current().cluster();
+        Supplier<ClusterSettings> settings = properties::getCluster;
         RemoteQueues peers = engine.ownership().isShared()
                 ? new SharedQueuePeers(self, settings, client, engine, registry, nanoTime)
                 : new QueuePeers(self, settings, client, nanoTime);
-        configurations.addListener((before, after, diff) -> peers.refresh());
+        properties.addListener((before, after, diff) -> peers.refresh());
         return peers;
     }
 
@@ -167,7 +166,7 @@ class ClusterConfiguration {
     @Primary
     ClusterViews peerViews(
             LocalNode self,
-            ConfigurationService configurations,
+            MqttDqProperties properties,
             DiscoveredPeers discovered,
             PeerClient client,
             Engine engine,
@@ -175,13 +174,12 @@ class ClusterConfiguration {
             LongSupplier nanoTime) {
         Ownership ownership = engine.ownership();
         if (!ownership.isShared()) {
-            return new PeerViews(self, () -> configurations.current().cluster(), discovered, client, nanoTime);
+            return new PeerViews(self, properties::getCluster, discovered, client, nanoTime);
         }
         PeerViews members = new PeerViews(
                 self,
-                () -> configurations
-                        .current()
-                        .cluster()
+                () -> properties
+                        .getCluster()
                         .withPeers(ownership.peers().stream()
                                 .map(Ownership.Member::address)
                                 .toList()),

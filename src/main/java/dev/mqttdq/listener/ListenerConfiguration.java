@@ -1,6 +1,6 @@
 package dev.mqttdq.listener;
 
-import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.validation.ListenerResources;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.publish.ConfiguredRouting;
@@ -26,7 +26,7 @@ class ListenerConfiguration {
     QueueListener queueListener(
             QueueSubscriptions subscriptions,
             MessageQueues queues,
-            ConfigurationService configurations,
+            MqttDqProperties properties,
             SslBundles bundles,
             MeterRegistry meters,
             LongSupplier nanoTime,
@@ -38,12 +38,11 @@ class ListenerConfiguration {
             Certificates certificates,
             Environment environment) {
         Routing routing = new ConfiguredRouting(
-                configurations::current, registry, flows.listenerSources(), instances, network, nanoTime);
+                properties::current, registry, flows.listenerSources(), instances, network, nanoTime);
         QueueListener listener = new QueueListener(
                 subscriptions,
-                () -> configurations.current().queues().listener(),
-                () -> queues.isOn()
-                        || !configurations.current().listenerBridges().isEmpty(),
+                () -> properties.getQueues().listener(),
+                () -> queues.isOn() || !properties.current().listenerBridges().isEmpty(),
                 new QueueListener.Environment(
                         bundles,
                         meters,
@@ -52,7 +51,7 @@ class ListenerConfiguration {
                         () -> PacketIds.nextRange(catalog, network.random()),
                         Limits.DEFAULT),
                 settings -> ListenerResources.conflicts(settings, environment));
-        configurations.addListener(listener);
+        properties.addListener(listener);
         certificates.watchListener(listener::certificates);
         queues.whenChanged(listener::refresh);
         return listener;

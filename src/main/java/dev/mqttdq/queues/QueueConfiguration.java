@@ -2,6 +2,7 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
+import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;
@@ -21,14 +22,14 @@ import org.springframework.context.annotation.Bean;
 class QueueConfiguration {
 
     @Bean
-    QueueRegistry queueRegistry(ActiveConfiguration configurations, Catalog catalog) {
-        Configuration configuration = configurations.current();
+    QueueRegistry queueRegistry(MqttDqProperties properties, Catalog catalog) {
+        Configuration configuration = properties.current();
         return QueueRegistry.open(catalog, configuration.queues(), configuration.templates());
     }
 
     @Bean
     QueueManager messageQueues(
-            ActiveConfiguration configurations,
+            MqttDqProperties properties,
             Engine engine,
             PartitionQueues partitions,
             Flows flows,
@@ -37,7 +38,7 @@ class QueueConfiguration {
             Network network,
             QueueRegistry registry,
             Instances instances) {
-        return manager(configurations, engine, partitions, flows, clock, nanoTime, network, registry, instances);
+        return manager(properties, engine, partitions, flows, clock, nanoTime, network, registry, instances);
     }
 
     static QueueManager manager(

@@ -1,7 +1,7 @@
 package dev.mqttdq.verify;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.response.Verification;
@@ -37,7 +37,7 @@ final class Canary implements SmartLifecycle {
     /** Lets bridges connect after a start or a reload. */
     private static final Duration FIRST_DELAY = Duration.ofSeconds(10);
 
-    private final ConfigurationService configurations;
+    private final MqttDqProperties properties;
     private final Verifier verifier;
     private final Engine engine;
     private final MultiGauge outcomes;
@@ -48,9 +48,9 @@ final class Canary implements SmartLifecycle {
     private Future<?> schedule = CompletableFuture.completedFuture(null);
     private volatile boolean running;
 
-    Canary(ConfigurationService configurations, Verifier verifier, Engine engine, MeterRegistry meters) {
+    Canary(MqttDqProperties properties, Verifier verifier, Engine engine, MeterRegistry meters) {
         this.engine = engine;
-        this.configurations = configurations;
+        this.properties = properties;
         this.verifier = verifier;
         outcomes = MultiGauge.builder("mqtt_dq_canary_outcome")
                 .description("1 for the outcome of the last end-to-end verification")
@@ -58,7 +58,7 @@ final class Canary implements SmartLifecycle {
         latencies = MultiGauge.builder("mqtt_dq_canary_latency_seconds")
                 .description("End-to-end latency of the last verified canary message")
                 .register(meters);
-        configurations.addListener((before, after, diff) -> {
+        properties.addListener((before, after, diff) -> {
             if (!before.canary().equals(after.canary())) {
                 reschedule();
             }
@@ -68,14 +68,14 @@ final class Canary implements SmartLifecycle {
     @Override
     public void start() {
         running = true;
-        if (!configurations.current().canary().topics().isEmpty()) {
+        if (!properties.getCanary().topics().isEmpty()) {
             reschedule();
         }
     }
 
     private synchronized void reschedule() {
         schedule.cancel(false);
-        long interval = configurations.current().canary().interval().toMillis();
+        long interval = properties.getCanary().interval().toMillis();
         if (running) {
             schedule = thread.scheduleWithFixedDelay(
                     this::runAll, Math.min(interval, FIRST_DELAY.toMillis()), interval, TimeUnit.MILLISECONDS);
@@ -83,7 +83,7 @@ final class Canary implements SmartLifecycle {
     }
 
     private void runAll() {
-        Configuration configuration = configurations.current();
+        Configuration configuration = properties.current();
         Set<Tags> configured = new HashSet<>();
         for (String topic : configuration.canary().topics()) {
             List<BridgeSettings> bridges = configuration.bridges().values().stream()

@@ -5,7 +5,7 @@ import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.cluster.view.ClusterViews;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Route;
-import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.validation.PublishAccess;
 import dev.mqttdq.lifecycle.Flows;
@@ -29,7 +29,7 @@ final class ProbeVerifier implements Verifier {
 
     private static final int MAX_PROBES = 3;
 
-    private final ConfigurationService configurations;
+    private final MqttDqProperties properties;
     private final BridgeOperations bridges;
     private final ClusterViews cluster;
     private final QueueListener listener;
@@ -40,7 +40,7 @@ final class ProbeVerifier implements Verifier {
     private final Set<String> running = ConcurrentHashMap.newKeySet();
 
     ProbeVerifier(
-            ConfigurationService configurations,
+            MqttDqProperties properties,
             BridgeOperations bridges,
             ClusterViews cluster,
             QueueListener listener,
@@ -48,7 +48,7 @@ final class ProbeVerifier implements Verifier {
             TlsClients tls,
             Network network,
             LongSupplier nanoTime) {
-        this.configurations = configurations;
+        this.properties = properties;
         this.bridges = bridges;
         this.cluster = cluster;
         this.listener = listener;
@@ -60,7 +60,7 @@ final class ProbeVerifier implements Verifier {
 
     @Override
     public Verification verify(Request request) {
-        Configuration configuration = configurations.current();
+        Configuration configuration = properties.current();
         BridgeSettings bridge = configuration.bridges().get(request.bridge());
         if (bridge == null || !bridge.enable()) {
             throw new UnknownBridgeException(request.bridge());

@@ -527,7 +527,7 @@ class BridgeManagerTest {
                 new SessionStore(new DiskCatalog(directory), "data/local-sessions.properties"),
                 new Flows(context.getBean(IntegrationFlowContext.class)),
                 new SimpleMeterRegistry(),
-                configurations::isComplete,
+                configurations.properties()::isComplete,
                 System::nanoTime,
                 InstantSource.system(),
                 network,
@@ -535,7 +535,7 @@ class BridgeManagerTest {
                 new RunningSources(configurations::current, bridge -> true),
                 task -> new Thread(task).start(),
                 InstantSource.system());
-        manager = new BridgeManager(configurations, parts, new Times(RETRY, stopLimit));
+        manager = new BridgeManager(configurations.properties(), parts, new Times(RETRY, stopLimit));
     }
 
     /** The disk engine, with an ownership that the test controls. */

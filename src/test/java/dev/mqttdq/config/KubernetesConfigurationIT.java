@@ -49,16 +49,16 @@ class KubernetesConfigurationIT {
                 ConfigurableApplicationContext context = startBehind(link)) {
             ConfigurationService service = context.getBean(ConfigurationService.class);
             AtomicReference<String> whenComplete = new AtomicReference<>();
-            service.whenComplete(() -> whenComplete.set(servers(service)));
+            service.properties().whenComplete(() -> whenComplete.set(servers(service)));
             assertThat(service.current().remotes()).isEmpty();
             assertThat(service.reload().join().outcome()).isEqualTo(Reload.Outcome.UNCHANGED);
-            assertThat(service.isComplete()).isFalse();
+            assertThat(service.properties().isComplete()).isFalse();
             assertThat(whenComplete).hasNullValue();
 
             link.accept();
             await().atMost(Duration.ofMinutes(1)).until(() -> servers(service).equals("[one:1883]"));
             await().untilAsserted(() -> assertThat(whenComplete).hasValue("[one:1883]"));
-            assertThat(service.isComplete()).isTrue();
+            assertThat(service.properties().isComplete()).isTrue();
 
             // This also waits until the watch is open: the mock server deadlocks if it is reset while it sends the
             // first events.

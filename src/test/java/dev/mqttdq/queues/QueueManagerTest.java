@@ -121,7 +121,7 @@ class QueueManagerTest {
                 System::nanoTime,
                 InstantSource.system(),
                 network);
-        manager = new QueueManager(configurations, parts);
+        manager = new QueueManager(configurations.properties(), parts);
     }
 
     @AfterEach

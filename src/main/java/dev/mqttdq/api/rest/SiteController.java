@@ -39,6 +39,6 @@ class SiteController {
         });
         return PluginApi.json(new SiteNames(
                 configurations.current().nodeName(),
-                Objects.requireNonNull(configurations.nameChange()).formerName()));
+                Objects.requireNonNull(configurations.properties().nameChange()).formerName()));
     }
 }

@@ -6,7 +6,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
-import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.value.Profile;
@@ -69,7 +69,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
     private static final Duration ACK_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
-    private final ConfigurationService configurations;
+    private final MqttDqProperties properties;
     private final BridgeOperations bridges;
     private final InstanceReport instance;
     private final Network network;
@@ -78,23 +78,23 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
     private volatile @Nullable Sender sender;
 
     StatusMessages(
-            ConfigurationService configurations,
+            MqttDqProperties properties,
             BridgeOperations bridges,
             InstanceReport instance,
             Network network,
             LongSupplier nanoTime) {
-        this.configurations = configurations;
+        this.properties = properties;
         this.bridges = bridges;
         this.instance = instance;
         this.network = network;
         this.nanoTime = nanoTime;
-        configurations.addListener(this);
+        properties.addListener(this);
     }
 
     @Override
     public synchronized void start() {
         if (sender == null) {
-            sender = new Sender(configurations.current());
+            sender = new Sender(properties.current());
         }
     }
 

@@ -4,7 +4,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.NameChange;
 import org.jspecify.annotations.Nullable;
 
-/** The configuration as bridges and queues see it, whatever its sources. Thread-safe and non-blocking. */
+/** {@link MqttDqProperties} as bridges and queues see it. The simulation has its own. Thread-safe and non-blocking. */
 public interface ActiveConfiguration {
 
     Configuration current();

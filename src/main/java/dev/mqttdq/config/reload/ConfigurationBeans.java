@@ -58,12 +58,14 @@ public class ConfigurationBeans {
 
     @Bean
     MqttDqProperties mqttDqProperties(ConfigurationService configurations) {
-        return new MqttDqProperties(configurations);
+        return configurations.properties();
     }
 
     @Bean
     MeterBinder unsetVariablesMeter(ConfigurationService configurations) {
-        return registry -> Gauge.builder("mqtt_dq_config_unset_variables", () -> configurations.unsetVariables().size())
+        return registry -> Gauge.builder(
+                        "mqtt_dq_config_unset_variables",
+                        () -> configurations.unsetVariables().size())
                 .description("Variables that the active configuration uses and that are not set")
                 .register(registry);
     }

@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -46,14 +45,13 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
 
 /**
- * Holds the active configuration and reloads it on each {@link RefreshEvent}. An invalid candidate changes nothing: the last good
- * configuration stays active, and the problems are reported until a valid one arrives.
+ * Fills {@link MqttDqProperties} at the start and on each {@link RefreshEvent}. An invalid candidate changes nothing:
+ * the last good configuration stays active, and the problems are reported until a valid one arrives.
  *
  * <p>All changes run on the service's single thread. Reading is thread-safe and never blocks.
  */
 public final class ConfigurationService
-        implements ActiveConfiguration,
-                ApplicationListener<EnvironmentChangeEvent>,
+        implements ApplicationListener<EnvironmentChangeEvent>,
                 ApplicationEventPublisherAware,
                 Ordered,
                 RuntimeWarnings,
@@ -70,18 +68,15 @@ public final class ConfigurationService
     private final ScheduledExecutorService thread;
     private final InstantSource clock;
     private final StartupProperties startedWith;
-    private final List<ConfigurationListener> listeners = new CopyOnWriteArrayList<>();
+    private final MqttDqProperties properties;
     private final AtomicBoolean reloadScheduled = new AtomicBoolean();
-    private final CompletableFuture<Void> complete = new CompletableFuture<>();
     /** Replaced by the application context, if there is one. */
     private volatile ApplicationEventPublisher events = event -> onApplicationEvent((RefreshEvent) event);
 
-    private volatile ConfigurationState state;
     private volatile String lastRead = "";
     private volatile boolean holdClusterMode;
     private volatile boolean saving;
     private volatile boolean fileIsEmpty;
-    private volatile @Nullable NameChange nameChange;
     private volatile List<String> unsetVariables = List.of();
     /** Whether cluster mode is active only because of {@link #holdClusterMode}. */
     private volatile boolean clusterModeHeld;
@@ -144,12 +139,12 @@ public final class ConfigurationService
         startedWith = loader.startupProperties();
         unsetVariables = loader.unsetVariables(loaded);
         String origin = loader.configFile().map(file -> file.path().toString()).orElse("environment");
-        state = new ConfigurationState(loaded, 1, origin, now, first);
+        properties = new MqttDqProperties(new ConfigurationState(loaded, 1, origin, now, first));
         loaded.notices().forEach(Notice::log);
         loaded.notes().forEach(note -> log.info("Note: {}", note));
-        nameChange = loader.site().change();
+        properties.updateNameChange(loader.site().change());
         warnings().forEach(log::warn);
-        markComplete(allSourcesRead);
+        properties.markComplete(allSourcesRead);
     }
 
     /** Call once all beans exist. Before that, Spring delays the refresh event, and listeners are missing. */
@@ -222,11 +217,6 @@ public final class ConfigurationService
         return !current().engine().isShared() || Files.isDirectory(current().dataDir());
     }
 
-    @Override
-    public @Nullable NameChange nameChange() {
-        return nameChange;
-    }
-
     /**
      * Stores and applies the operator's answer.
      *
@@ -234,14 +224,14 @@ public final class ConfigurationService
      */
     public CompletableFuture<Optional<String>> answerNameChange(NameChange.Answer answer) {
         return call(() -> {
-            NameChange change = nameChange;
+            NameChange change = properties.nameChange();
             if (change == null) {
                 return Optional.of("The node name has not changed");
             }
             if (change.answer() == NameChange.Answer.COPIED && answer != change.answer()) {
                 return Optional.of("This site was declared a copy, and has given up the former sessions");
             }
-            if (state.isRejected()) {
+            if (state().isRejected()) {
                 return Optional.of("The configuration is rejected; fix it first");
             }
             try {
@@ -251,14 +241,14 @@ public final class ConfigurationService
             }
             // The site ID may change, and no session must act on the answer under the former ID.
             reloadNow();
-            nameChange = loader.site().change();
+            properties.updateNameChange(loader.site().change());
             return Optional.empty();
         });
     }
 
     /** Present while the operator has to say whether this site was renamed or copied. */
     public Optional<String> nameQuestion() {
-        return Optional.ofNullable(nameChange)
+        return Optional.ofNullable(properties.nameChange())
                 .filter(change -> change.answer() == NameChange.Answer.PENDING)
                 .map(change -> change.question(current().nodeName()));
     }
@@ -270,7 +260,7 @@ public final class ConfigurationService
         List<String> warnings = new ArrayList<>();
         nameQuestion().ifPresent(warnings::add);
         loader.site().inheritedNameWarning().ifPresent(warnings::add);
-        if (state.isRejected()) {
+        if (state().isRejected()) {
             warnings.add(
                     "no change in the rejected configuration is in effect, including changes to users and passwords:"
                             + " removed users and former passwords stay active until you fix it");
@@ -283,8 +273,8 @@ public final class ConfigurationService
         }
         if (fileIsEmpty
                 && active.bridges().isEmpty()
-                && !Path.of(state.source()).startsWith(active.dataDir())) {
-            warnings.add(state.source() + ConfigFile.IS_EMPTY);
+                && !Path.of(state().source()).startsWith(active.dataDir())) {
+            warnings.add(state().source() + ConfigFile.IS_EMPTY);
         }
         return warnings;
     }
@@ -301,34 +291,17 @@ public final class ConfigurationService
         return unsetVariables;
     }
 
-    @Override
+    /** The bean that this service fills. */
+    public MqttDqProperties properties() {
+        return properties;
+    }
+
     public Configuration current() {
-        return state.configuration();
+        return properties.current();
     }
 
     public ConfigurationState state() {
-        return state;
-    }
-
-    @Override
-    public boolean isComplete() {
-        return complete.isDone();
-    }
-
-    @Override
-    public void whenComplete(Runnable task) {
-        CompletableFuture<?> unused = complete.thenRun(task);
-    }
-
-    private void markComplete(boolean allSourcesRead) {
-        if (allSourcesRead) {
-            complete.complete(null);
-        }
-    }
-
-    @Override
-    public void addListener(ConfigurationListener listener) {
-        listeners.add(listener);
+        return properties.state();
     }
 
     @Override
@@ -415,12 +388,12 @@ public final class ConfigurationService
     <T> T withResources(Configuration candidate, Supplier<T> action) {
         rejectIfAny(loader.resources().introduced(current(), candidate));
         try {
-            rejectIfAny(listeners.stream()
+            rejectIfAny(properties.listeners().stream()
                     .flatMap(listener -> listener.reserve(current(), candidate).stream())
                     .toList());
             return action.get();
         } finally {
-            listeners.forEach(ConfigurationListener::release);
+            properties.listeners().forEach(ConfigurationListener::release);
         }
     }
 
@@ -436,7 +409,7 @@ public final class ConfigurationService
      */
     public void holdClusterMode(boolean hold) {
         holdClusterMode = hold;
-        if (!hold && clusterModeHeld && !state.isRejected()) {
+        if (!hold && clusterModeHeld && !state().isRejected()) {
             requestReload();
         }
     }
@@ -488,15 +461,15 @@ public final class ConfigurationService
                 unsetVariables = loader.unsetVariables(loaded);
                 return apply(loaded, now);
             });
-            markComplete(allSourcesRead);
+            properties.markComplete(allSourcesRead);
             return reload;
         } catch (InvalidConfigurationException e) {
             log.error(
                     "Configuration rejected; generation {} stays active. Fix these problems:\n{}",
-                    state.generation(),
+                    state().generation(),
                     Problem.lines(e.problems()));
-            state = state.with(rejection(now, e));
-            return state.lastReload();
+            properties.update(state().with(rejection(now, e)));
+            return state().lastReload();
         }
     }
 
@@ -518,8 +491,8 @@ public final class ConfigurationService
     }
 
     private Reload recorded(Instant now, Reload.Outcome outcome, List<Problem> problems) {
-        state = state.with(new Reload(now, outcome, problems));
-        return state.lastReload();
+        properties.update(state().with(new Reload(now, outcome, problems)));
+        return state().lastReload();
     }
 
     private Reload apply(Configuration loaded, Instant now) {
@@ -527,33 +500,33 @@ public final class ConfigurationService
         if (loaded.hasSameValues(before) && loaded.notices().equals(before.notices())) {
             if (!loaded.equals(before)) {
                 // Writing out a default value changes no setting, but it removes a note.
-                state = state.with(loaded);
+                properties.update(state().with(loaded));
             }
             return recorded(now, Reload.Outcome.UNCHANGED, List.of());
         }
         ConfigurationDiff diff = ConfigurationDiff.between(before, loaded);
-        state = state.next(loaded, new Reload(now, Reload.Outcome.APPLIED, List.of()));
-        log.info("configuration generation {}: {}", state.generation(), diff);
+        properties.update(state().next(loaded, new Reload(now, Reload.Outcome.APPLIED, List.of())));
+        log.info("configuration generation {}: {}", state().generation(), diff);
         loaded.notices().forEach(Notice::log);
         loaded.notes().forEach(note -> log.info("Note: {}", note));
         List<Problem> failures = new ArrayList<>();
-        for (ConfigurationListener listener : listeners) {
+        for (ConfigurationListener listener : properties.listeners()) {
             try {
                 listener.configurationChanged(before, loaded, diff);
                 List<Problem> waiting = listener.notInEffect(diff);
                 if (!waiting.isEmpty()) {
                     log.error(
                             "Configuration generation {} is not fully applied; retrying:\n{}",
-                            state.generation(),
+                            state().generation(),
                             Problem.lines(waiting));
                     failures.addAll(waiting);
                 }
             } catch (RuntimeException | Error e) {
-                log.error("Cannot apply configuration generation {}", state.generation(), e);
+                log.error("Cannot apply configuration generation {}", state().generation(), e);
                 failures.add(new Problem("configuration", null, "could not be applied: " + e));
             }
         }
-        return failures.isEmpty() ? state.lastReload() : recorded(now, Reload.Outcome.FAILED, List.copyOf(failures));
+        return failures.isEmpty() ? state().lastReload() : recorded(now, Reload.Outcome.FAILED, List.copyOf(failures));
     }
 
     /**
@@ -593,7 +566,7 @@ public final class ConfigurationService
         try {
             reload.run();
         } catch (RuntimeException | Error e) {
-            log.error("Cannot reload the configuration; generation {} stays active", state.generation(), e);
+            log.error("Cannot reload the configuration; generation {} stays active", state().generation(), e);
             // Only its name: the message may quote the file.
             String name = e.getClass().getName();
             Problem problem = new Problem("configuration", null, "could not be reloaded: " + name);

@@ -1,85 +1,154 @@
 package dev.mqttdq.config.reload;
 
+import com.fasterxml.jackson.annotation.JsonValue;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.config.NameChange;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
-import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.CanarySettings;
+import dev.mqttdq.config.settings.ClusterSettings;
+import dev.mqttdq.config.settings.EngineSettings;
+import dev.mqttdq.config.settings.FleetSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.settings.NotifySettings;
+import dev.mqttdq.config.settings.TrafficSettings;
 import dev.mqttdq.config.source.SpringSettings;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 
 /**
- * A read-only view of the active configuration for {@code /actuator/configprops}, with secrets masked and variables unresolved.
- * Nothing is bound to this bean, and no component takes its settings from it: {@link ConfigurationLoader} reads them into the
- * immutable {@link Configuration}. Spring's binder would confuse the bridges {@code a-b} and {@code a_b}, and report one
- * error at a time. Thread-safe.
+ * The active configuration. {@link ConfigurationService} fills it at the start and on each {@link RefreshEvent}, with
+ * what {@link ConfigurationLoader} has read. Spring's binder would confuse the bridges {@code a-b} and {@code a_b}, and
+ * report one error at a time.
+ *
+ * <p>A reload replaces all settings at once. To read several sections of the same generation, use {@link #current}.
+ * Thread-safe; only the thread of {@link ConfigurationService} writes.
  */
 @ConfigurationProperties(SpringSettings.PREFIX)
-public final class MqttDqProperties {
+public final class MqttDqProperties implements ActiveConfiguration {
 
-    private final ActiveConfiguration active;
+    private final List<ConfigurationListener> listeners = new CopyOnWriteArrayList<>();
+    private final CompletableFuture<Void> complete = new CompletableFuture<>();
+
+    private volatile ConfigurationState state;
+    private volatile @Nullable NameChange nameChange;
     private @Nullable View view;
 
     /** @param values the tree's leaves, by property name */
     private record View(Configuration configuration, Map<String, Object> tree, Map<String, Object> values) {}
 
-    MqttDqProperties(ActiveConfiguration active) {
-        this.active = active;
+    MqttDqProperties(ConfigurationState state) {
+        this.state = state;
     }
 
-    public String getDataDir() {
-        return active.current().dataDir().toString();
+    @Override
+    public Configuration current() {
+        return state.configuration();
+    }
+
+    public ConfigurationState state() {
+        return state;
+    }
+
+    void update(ConfigurationState next) {
+        state = next;
+    }
+
+    public Path getDataDir() {
+        return current().dataDir();
     }
 
     public String getNodeName() {
-        return active.current().nodeName();
+        return current().nodeName();
     }
 
-    public String getDefaults() {
-        return String.valueOf(view().tree().get("defaults"));
+    public BrokerSettings getLocal() {
+        return current().local();
     }
 
-    public Map<String, Object> getLocal() {
-        return section("local");
+    public ClusterSettings getCluster() {
+        return current().cluster();
     }
 
-    public Map<String, Object> getCluster() {
-        return section("cluster");
+    public EngineSettings getEngine() {
+        return current().engine();
     }
 
-    public Map<String, Object> getEngine() {
-        return section("engine");
+    public Map<String, BrokerSettings> getRemotes() {
+        return current().remotes();
     }
 
-    public Map<String, Object> getRemotes() {
-        return section("remotes");
+    public Map<String, BridgeSettings> getBridges() {
+        return current().bridges();
     }
 
-    public Map<String, Object> getBridges() {
-        return section("bridges");
+    public MessageQueuesSettings getQueues() {
+        return current().queues();
     }
 
-    public Map<String, Object> getQueues() {
-        return section("queues");
+    public NotifySettings getNotify() {
+        return current().notifying();
     }
 
-    public Map<String, Object> getNotify() {
-        return section("notify");
+    public CanarySettings getCanary() {
+        return current().canary();
     }
 
-    public Map<String, Object> getCanary() {
-        return section("canary");
+    public TrafficSettings getTraffic() {
+        return current().traffic();
     }
 
-    public Map<String, Object> getTraffic() {
-        return section("traffic");
+    public FleetSettings getFleet() {
+        return current().fleet();
     }
 
-    public Map<String, Object> getFleet() {
-        return section("fleet");
+    @Override
+    public @Nullable NameChange nameChange() {
+        return nameChange;
+    }
+
+    void updateNameChange(@Nullable NameChange next) {
+        nameChange = next;
+    }
+
+    @Override
+    public boolean isComplete() {
+        return complete.isDone();
+    }
+
+    @Override
+    public void whenComplete(Runnable task) {
+        CompletableFuture<?> unused = complete.thenRun(task);
+    }
+
+    void markComplete(boolean allSourcesRead) {
+        if (allSourcesRead) {
+            complete.complete(null);
+        }
+    }
+
+    @Override
+    public void addListener(ConfigurationListener listener) {
+        listeners.add(listener);
+    }
+
+    List<ConfigurationListener> listeners() {
+        return listeners;
+    }
+
+    /** The form for {@code /actuator/configprops}: the keys of the file, with secrets masked and variables unresolved. */
+    @JsonValue
+    public Map<String, Object> masked() {
+        return view().tree();
     }
 
     /** Whether this bean has the value under that property name, which makes it safe to display. */
@@ -88,21 +157,13 @@ public final class MqttDqProperties {
         return shown != null && shown.toString().equals(String.valueOf(value));
     }
 
-    private Map<String, Object> section(String key) {
-        return SettingsTree.map(view().tree().get(key));
-    }
-
     @SuppressWarnings("ReferenceEquality") // Each reload that changes anything installs a new instance.
     private synchronized View view() {
-        Configuration current = active.current();
+        Configuration current = current();
         if (view == null || view.configuration() != current) {
             Map<String, Object> tree = EffectiveConfiguration.all(current, current.variables());
             Map<String, Object> values = new HashMap<>();
             flatten(SpringSettings.PREFIX, tree, values);
-            flatten(
-                    SpringSettings.PREFIX,
-                    Map.of("dataDir", current.dataDir(), "nodeName", current.nodeName()),
-                    values);
             view = new View(current, tree, values);
         }
         return Objects.requireNonNull(view);

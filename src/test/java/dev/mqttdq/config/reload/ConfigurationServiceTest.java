@@ -88,7 +88,7 @@ class ConfigurationServiceTest {
     void notifiesListenersOnlyOfAChangedConfiguration() {
         ConfigurationService service = start(file(bridge("")));
         List<ConfigurationDiff> diffs = new CopyOnWriteArrayList<>();
-        service.addListener((before, after, diff) -> diffs.add(diff));
+        service.properties().addListener((before, after, diff) -> diffs.add(diff));
 
         assertThat(reload(service, "# only a remark\n" + bridge("pool_size = 4"))
                         .outcome())
@@ -291,10 +291,11 @@ class ConfigurationServiceTest {
     void recordsAListenerFailure(Supplier<? extends Throwable> breakdown) {
         ConfigurationService service = start(file(bridge("")));
         List<Long> told = new CopyOnWriteArrayList<>();
-        service.addListener((before, after, diff) -> {
+        service.properties().addListener((before, after, diff) -> {
             throw sneaky(breakdown.get());
         });
-        service.addListener((before, after, diff) -> told.add(service.state().generation()));
+        service.properties()
+                .addListener((before, after, diff) -> told.add(service.state().generation()));
 
         Reload failed = reload(service, bridge("pool_size = 2"));
 

@@ -65,7 +65,7 @@ class ConfigurationWriterTest {
     void writesTheTextVerbatimAndAppliesIt() {
         Fixture fixture = start("c.conf", PRESENT);
         List<ConfigurationDiff> applied = new CopyOnWriteArrayList<>();
-        fixture.service.addListener((before, after, diff) -> applied.add(diff));
+        fixture.service.properties().addListener((before, after, diff) -> applied.add(diff));
         String text = PRESENT.replace("# mine", "# yours").replace("up/", "down/");
 
         ConfigurationWriter.Change change = fixture.writer.write(text, Optional.of("1"));
@@ -263,7 +263,7 @@ class ConfigurationWriterTest {
     void anUnavailableResourceRejectsBothASaveAndAReload() throws IOException {
         Fixture fixture = start("c.conf", PRESENT);
         List<String> calls = new CopyOnWriteArrayList<>();
-        fixture.service.addListener(new ConfigurationListener() {
+        fixture.service.properties().addListener(new ConfigurationListener() {
             @Override
             public List<Problem> reserve(Configuration active, Configuration candidate) {
                 return List.of(new Problem("listener.port", null, "is in use"));
@@ -446,7 +446,7 @@ class ConfigurationWriterTest {
     @Test
     void reportsChangesThatCouldNotBeApplied() {
         Fixture fixture = start("c.conf", PRESENT);
-        fixture.service.addListener(new ConfigurationListener() {
+        fixture.service.properties().addListener(new ConfigurationListener() {
             @Override
             public void configurationChanged(Configuration before, Configuration after, ConfigurationDiff diff) {
                 // It has been tried.

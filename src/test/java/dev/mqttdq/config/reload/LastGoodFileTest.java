@@ -59,11 +59,11 @@ class LastGoodFileTest {
                     .isEqualTo("hunter2");
             assertThat(service.state().isRejected()).isTrue();
             assertThat(service.reload().join().outcome()).isEqualTo(Reload.Outcome.REJECTED);
-            assertThat(service.isComplete()).isFalse();
+            assertThat(service.properties().isComplete()).isFalse();
 
             WholeFile.write(directory.resolve("c.conf"), GOOD + "# fixed");
             service.reload().join();
-            assertThat(service.isComplete()).isTrue();
+            assertThat(service.properties().isComplete()).isTrue();
             assertThat(copy()).content().contains("# fixed");
         }
     }
@@ -126,7 +126,7 @@ class LastGoodFileTest {
             Files.delete(obstacle);
             pollUntilRetry(service);
             assertThat(service.state().lastReload().outcome()).isEqualTo(Reload.Outcome.APPLIED);
-            assertThat(service.isComplete()).isTrue();
+            assertThat(service.properties().isComplete()).isTrue();
         }
     }
 

@@ -1,0 +1,86 @@
+package dev.mqttdq.config.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.config.source.SecretFiles;
+import dev.mqttdq.testkit.WholeFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The files in {@code MQTT_DQ_SECRETS_DIR} change while the service runs. */
+class LateSecretFileTest {
+
+    @TempDir
+    Path secrets;
+
+    private ConfigurationService service;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        Path file = WholeFile.write(directory.resolve("c.conf"), "remotes.r.server = \"${EMQXDQ_SERVER}\"");
+        ConfigurationLoader loader = new ConfigurationLoader(
+                ConfigurationSources.hocon("")
+                        .property("mqtt-dq.config-file", file.toString())
+                        .property("MQTT_DQ_SECRETS_DIR", secrets.toString())
+                        .environment(),
+                this::variable);
+        service =
+                new ConfigurationService(loader, Executors.newSingleThreadScheduledExecutor(), InstantSource.system());
+    }
+
+    @AfterEach
+    void stop() {
+        service.close();
+    }
+
+    @Test
+    void aNewAndAChangedFileAreApplied() {
+        assertThat(service.unsetVariables()).containsExactly("EMQXDQ_SERVER");
+
+        write("first:1883");
+        assertThat(serverAfterPolls(2)).isEqualTo("first:1883");
+        assertThat(service.unsetVariables()).isEmpty();
+
+        write("second:1883");
+        assertThat(serverAfterPolls(1)).as("it may be partly written").isEqualTo("first:1883");
+        assertThat(serverAfterPolls(1)).isEqualTo("second:1883");
+    }
+
+    @Test
+    void aRemovedFileKeepsItsValue() throws IOException {
+        write("first:1883");
+        serverAfterPolls(2);
+
+        Files.delete(secrets.resolve("EMQXDQ_SERVER"));
+
+        assertThat(serverAfterPolls(3)).isEqualTo("first:1883");
+    }
+
+    private void write(String server) {
+        WholeFile.write(secrets.resolve("EMQXDQ_SERVER"), server);
+    }
+
+    private String serverAfterPolls(int polls) {
+        for (int i = 0; i < polls; i++) {
+            service.pollFile();
+        }
+        return service.properties().getRemotes().get("r").server();
+    }
+
+    private @Nullable String variable(String name) {
+        try {
+            return Files.exists(secrets.resolve(name)) ? SecretFiles.text(secrets.resolve(name)) : null;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
