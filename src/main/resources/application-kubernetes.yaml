@@ -12,6 +12,15 @@ spring:
         catalog-services-watch:
           enabled: false
 
+# Both would read this Pod at each request, which the chart's Role forbids, and log the refusal.
+management:
+  health:
+    kubernetes:
+      enabled: false
+  info:
+    kubernetes:
+      enabled: false
+
 logging:
   level:
     # Why ConfigMaps cannot be watched is logged by us, once; that a watch was lost, by the one who restores it.

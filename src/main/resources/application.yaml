@@ -100,5 +100,7 @@ logging:
     # Spring Integration logs each adapter's start under these names.
     dev.mqttdq.ingress.IngressAdapter: warn
     dev.mqttdq.ingress.ListenerAdapter: warn
+    # It would warn at each unauthenticated health request while the volume is full.
+    org.springframework.boot.health.application.DiskSpaceHealthIndicator: error
     # The response already reports an invalid request; logging it would let any client flood the log.
     org.springframework.web.servlet.mvc.support.DefaultHandlerExceptionResolver: error
