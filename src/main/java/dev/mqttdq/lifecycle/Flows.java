@@ -3,8 +3,16 @@ package dev.mqttdq.lifecycle;
 import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.ingress.direct.ListenerSources;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.springframework.beans.factory.BeanNameAware;
 import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.integration.channel.DirectChannel;
+import org.springframework.integration.dsl.ConsumerEndpointSpec;
 import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
@@ -12,6 +20,10 @@ import org.springframework.integration.dsl.context.IntegrationFlowContext.Integr
 import org.springframework.integration.endpoint.MessageProducerSupport;
 import org.springframework.integration.graph.Graph;
 import org.springframework.integration.graph.IntegrationGraphServer;
+import org.springframework.integration.graph.IntegrationNode;
+import org.springframework.integration.graph.LinkNode;
+import org.springframework.integration.graph.ReceiveCountersAware;
+import org.springframework.integration.graph.SendTimersAware;
 import org.springframework.stereotype.Component;
 
 /**
@@ -20,6 +32,9 @@ import org.springframework.stereotype.Component;
  */
 @Component
 public class Flows extends IntegrationGraphServer implements InboundFlow.Registry {
+
+    private static final Pattern PARTITION = Pattern.compile("(.+)-in-\\d+-partition-\\d+");
+    private static final Pattern OUTBOUND_CHANNEL = Pattern.compile("(.+)-out-\\d+-channel");
 
     private final IntegrationFlowContext context;
     private final ListenerSources listenerSources = new ListenerSources();
@@ -39,9 +54,38 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
         return rebuild();
     }
 
+    /** Adds what the framework cannot see: a bridge's connectors read its partitions, and write to its outbound flow. */
     @Override
     public synchronized Graph rebuild() {
-        return super.rebuild();
+        Graph graph = super.rebuild();
+        Map<String, Integer> outbound = new HashMap<>();
+        for (IntegrationNode node : graph.nodes()) {
+            removeCounts(node);
+            Matcher channel = OUTBOUND_CHANNEL.matcher(node.getName());
+            if (channel.matches()) {
+                outbound.put(channel.group(1), node.getNodeId());
+            }
+        }
+        List<LinkNode> links = new ArrayList<>(graph.links());
+        for (IntegrationNode node : graph.nodes()) {
+            Matcher partition = PARTITION.matcher(node.getName());
+            Integer channel = partition.matches() ? outbound.get(partition.group(1)) : null;
+            if (channel != null) {
+                links.add(new LinkNode(node.getNodeId(), channel, LinkNode.Type.output));
+            }
+        }
+        return new Graph(graph.contentDescriptor(), graph.nodes(), links);
+    }
+
+    /** They would always be 0, because Spring Integration's meters are disabled. */
+    @SuppressWarnings("NullAway") // Null is also the value of a node that never had a supplier.
+    private static void removeCounts(IntegrationNode node) {
+        if (node instanceof SendTimersAware timed) {
+            timed.sendTimers(() -> null);
+        }
+        if (node instanceof ReceiveCountersAware counted) {
+            counted.receiveCounters(() -> null);
+        }
     }
 
     /**
@@ -52,16 +96,22 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
     @Override
     public synchronized IntegrationFlowRegistration inbound(
             String name, MessageProducerSupport adapter, List<PartitionChannel> channels) {
-        IntegrationFlow flow;
-        if (channels.size() == 1) {
-            adapter.setOutputChannel(channels.get(0));
-            flow = IntegrationFlow.from(adapter).get();
-        } else {
-            flow = IntegrationFlow.from(adapter)
-                    .route(PartitionChannel.router(channels))
-                    .get();
-        }
         String id = name + "-" + ++generation;
+        adapter.setBeanName(id + "-adapter");
+        if (channels.size() == 1) {
+            channels.get(0).setBeanName(id + "-partition-0");
+            adapter.setOutputChannel(channels.get(0));
+            return context.registration(IntegrationFlow.from(adapter).get())
+                    .id(id)
+                    .autoStartup(false)
+                    .register();
+        }
+        DirectChannel received = new DirectChannel();
+        received.setBeanName(id + "-received");
+        adapter.setOutputChannel(received);
+        IntegrationFlow flow = IntegrationFlow.from(adapter)
+                .route(PartitionChannel.router(channels), endpoint -> endpoint.id(id + "-router"))
+                .get();
         IntegrationFlowRegistrationBuilder registration =
                 context.registration(flow).id(id).autoStartup(false);
         for (int i = 0; i < channels.size(); i++) {
@@ -70,13 +120,16 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
         return registration.register();
     }
 
-    /** Registers and starts a flow that begins with this channel. */
+    /** Registers and starts a flow that consists of this channel and one endpoint. */
     public synchronized IntegrationFlowRegistration outbound(String name, IntegrationFlow flow, Object channel) {
         String id = name + "-" + ++generation;
-        return context.registration(flow)
-                .id(id)
-                .addBean(id + "-channel", channel)
-                .register();
+        ((BeanNameAware) channel).setBeanName(id + "-channel");
+        for (Object component : flow.getIntegrationComponents().keySet()) {
+            if (component instanceof ConsumerEndpointSpec<?, ?> endpoint) {
+                endpoint.id(id + "-publisher");
+            }
+        }
+        return context.registration(flow).id(id).register();
     }
 
     /** Registers a flow without starting it, because starting may block. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.MqttDqApplication;
+import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.reload.RefreshEvent;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.testkit.Ports;
@@ -81,6 +82,12 @@ class RefreshIT {
             assertThat(properties.at("/bridges/up/filter_topic/1").asString()).isEqualTo("b/#");
             assertThat(properties.at("/remotes/cloud/password").asString()).isEqualTo(Secret.MASK);
             assertThat(properties.at("/remotes/other/server").asString()).isEqualTo("127.0.0.1:3");
+            assertThat(context.getBean(MqttDqProperties.class).getRemotes()).containsOnlyKeys("cloud", "other");
+            assertThat(send(ports.get(1), "GET", "/actuator/integrationgraph", ""))
+                    .containsPattern("up-out-\\d+-publisher")
+                    .doesNotContain("#0", "\"count\"", "successes");
+            assertThat(send(ports.get(1), "GET", "/actuator/health", ""))
+                    .contains("\"path\":\"" + directory.resolve("data") + "\"");
             assertThat(send(ports.get(1), "GET", "/actuator/configprops", ""))
                     .contains("spring.security")
                     .doesNotContain("file-secret", "argument-secret", "proxy-secret", "cluster-secret", "api-secret");

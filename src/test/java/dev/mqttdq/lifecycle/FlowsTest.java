@@ -4,14 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.ingress.PartitionChannel;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Import;
+import org.springframework.integration.channel.DirectChannel;
 import org.springframework.integration.config.EnableIntegration;
+import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
 import org.springframework.integration.endpoint.MessageProducerSupport;
+import org.springframework.integration.graph.Graph;
 import org.springframework.integration.graph.IntegrationNode;
 
 class FlowsTest {
@@ -49,6 +54,33 @@ class FlowsTest {
         flows.remove(flow);
 
         assertThat(drawn()).doesNotContain(flow.getId() + "-partition-1");
+    }
+
+    @Test
+    void theGraphConnectsTheNamedStagesOfEachBridge() {
+        register("up-in");
+        flows.inbound("jobs-in", new MessageProducerSupport() {}, List.of(new PartitionChannel((message, to) -> true)));
+        DirectChannel channel = new DirectChannel();
+        flows.outbound(
+                "up-out", IntegrationFlow.from(channel).handle(message -> {}).get(), channel);
+
+        Graph graph = flows.getGraph();
+
+        Map<Integer, String> names =
+                graph.nodes().stream().collect(Collectors.toMap(IntegrationNode::getNodeId, IntegrationNode::getName));
+        assertThat(names.values()).noneMatch(name -> name.contains("#"));
+        assertThat(graph.links())
+                .map(link -> names.get(link.from()) + " > " + names.get(link.to()))
+                .filteredOn(link -> !link.startsWith("errorChannel"))
+                .containsExactlyInAnyOrder(
+                        "up-in-1-adapter > up-in-1-received",
+                        "up-in-1-received > up-in-1-router",
+                        "up-in-1-router > up-in-1-partition-0",
+                        "up-in-1-router > up-in-1-partition-1",
+                        "up-in-1-partition-0 > up-out-3-channel",
+                        "up-in-1-partition-1 > up-out-3-channel",
+                        "up-out-3-channel > up-out-3-publisher",
+                        "jobs-in-2-adapter > jobs-in-2-partition-0");
     }
 
     @Test
