@@ -810,3 +810,42 @@ tests:
               summary: A volume of site ship will be full within a day
               description: Restore the site's throughput, or free some of its disk space.
               runbook: docs/operations/alerts.md#mqttdqsitevolumefills
+
+  - name: a Pending replica raises an alert, and a scale-down does not
+    interval: 1m
+    input_series:
+      - {series: 'mqtt_dq_cluster_configured_replicas{job="dq", namespace="pending", instance="a"}', values: 2x30}
+      - {series: 'up{job="dq", namespace="pending", instance="a"}', values: 1x30}
+      - {series: 'mqtt_dq_cluster_configured_replicas{job="dq", namespace="single", instance="b"}', values: 1x4 stale}
+      - {series: 'up{job="dq", namespace="single", instance="b"}', values: 1x4 stale}
+      - {series: 'mqtt_dq_cluster_configured_replicas{job="dq", namespace="scaled", instance="c"}', values: 2x4 1x25}
+      - {series: 'up{job="dq", namespace="scaled", instance="c"}', values: 1x30}
+      - {series: 'mqtt_dq_cluster_configured_replicas{job="dq", namespace="scaled", instance="d"}', values: 2x4 stale}
+      - {series: 'up{job="dq", namespace="scaled", instance="d"}', values: 1x4 stale}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: MqttDqReplicaMissing}
+      - eval_time: 20m
+        alertname: MqttDqReplicaMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dq, namespace: pending}
+            exp_annotations: &missing
+              summary: A replica of dq is not running
+              description: Check the pods with kubectl describe. The backlog and the message queues of that replica are unavailable.
+              runbook: docs/operations/alerts.md#mqttdqreplicamissing
+          - exp_labels: {severity: critical, job: dq, namespace: single}
+            exp_annotations: *missing
+
+  - name: a replica that was removed with a backlog raises an alert
+    interval: 1m
+    input_series:
+      - {series: 'mqtt_dq_cluster_undrained_replicas{job="dq", instance="a"}', values: 1x10}
+      - {series: 'mqtt_dq_cluster_undrained_replicas{job="other", instance="b"}', values: 0x10}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MqttDqReplicaNotDrained
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dq, instance: a}
+            exp_annotations:
+              summary: A removed replica of dq still holds messages or a broker session
+              description: Keep its volume, and raise replicaCount again until its backlog has drained. GET /status names the replica.
+              runbook: docs/operations/alerts.md#mqttdqreplicanotdrained

@@ -16,6 +16,32 @@ groups:
           description: Check the process and its log. Source brokers hold new messages only until their queues overflow or the sessions expire.
           runbook: docs/operations/alerts.md#mqttdqdown
 
+      - alert: MqttDqReplicaMissing
+        # A Pending pod is no scrape target. The other replicas report how many there should be; the second part covers
+        # a release without any target.
+        expr: >-
+          max by (job, namespace) (mqtt_dq_cluster_configured_replicas)
+          > count by (job, namespace) (mqtt_dq_cluster_configured_replicas)
+          or max by (job, namespace) (last_over_time(mqtt_dq_cluster_configured_replicas[1d]))
+          unless on (job, namespace) up
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: A replica of {{ $labels.job }} is not running
+          description: Check the pods with kubectl describe. The backlog and the message queues of that replica are unavailable.
+          runbook: docs/operations/alerts.md#mqttdqreplicamissing
+
+      - alert: MqttDqReplicaNotDrained
+        expr: mqtt_dq_cluster_undrained_replicas > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: A removed replica of {{ $labels.job }} still holds messages or a broker session
+          description: Keep its volume, and raise replicaCount again until its backlog has drained. GET /status names the replica.
+          runbook: docs/operations/alerts.md#mqttdqreplicanotdrained
+
       - alert: MqttDqVolumeFills
         expr: predict_linear(mqtt_dq_volume_free_bytes[1h], 4 * 3600) < 0
         for: 15m

@@ -99,9 +99,11 @@ class MonitoringFilesIT {
         FleetMetrics.names().forEach(metrics::remove);
         // These exist only with TLS; see CertificateExpiryIT.
         metrics.removeAll(Set.of(CertificateMetrics.EXPIRY, CertificateMetrics.EXPIRING));
+        // These exist only in a StatefulSet; see KubernetesIT.
+        metrics.removeAll(Set.of("mqtt_dq_cluster_configured_replicas", "mqtt_dq_cluster_undrained_replicas"));
         Set<String> labels = find(LABELS, text);
-        // Prometheus adds it.
-        labels.remove("instance");
+        // Prometheus adds them.
+        labels.removeAll(Set.of("instance", "job", "namespace"));
         labels.removeAll(Set.of("section", "role"));
 
         assertThat(metrics).isNotEmpty().isSubsetOf(scrapedMetrics());

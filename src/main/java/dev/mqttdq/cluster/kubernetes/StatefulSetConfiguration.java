@@ -64,6 +64,12 @@ class StatefulSetConfiguration {
     @Bean
     Replica replica(
             Replica.Context context, ScaleDown scaleDown, ShutdownDrain drain, Flows flows, MeterRegistry meters) {
+        // A Pending pod is no scrape target, so only the others can report that it is missing.
+        Gauge.builder(
+                        "mqtt_dq_cluster_configured_replicas",
+                        () -> Math.max(1, context.cluster().peers().size()))
+                .description("Replicas that the configuration lists")
+                .register(meters);
         if (!context.pod().isFirst()) {
             return new AdditionalReplica(context, scaleDown, drain, flows.listenerSources());
         }
