@@ -142,7 +142,7 @@ final class Bridge implements Running {
         outbound = context.flows().outbound(name + "-out", sending, channel);
         connectors = new ConnectorPool(
                 settings,
-                partitions.publishing(),
+                partitions.oldestFirst(),
                 runtime,
                 channel,
                 counters.sending(
@@ -227,7 +227,7 @@ final class Bridge implements Running {
         });
     }
 
-    /** Switches to the next generation of partitions when the earlier one is empty. */
+    /** Deletes the oldest generation of partitions when it is empty. */
     private void watchSurplus() {
         if (!partitions.hasSurplus()) {
             return;
@@ -244,12 +244,13 @@ final class Bridge implements Running {
     }
 
     private void retireSurplus() {
+        List<PartitionQueue> empty = partitions.oldestFirst().get(0);
         try {
             partitions.retireSurplus();
         } catch (StorageException e) {
             log.error("{}: cannot delete a drained partition: {}", settings.name(), e.getMessage());
         }
-        connectors.feedFrom(partitions.publishing());
+        connectors.retire(empty);
         watchSurplus();
     }
 

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * The open partitions of a bridge. New messages go to the current generation; earlier generations are published first ({@link BridgeLogs.Layout}). Thread-safe.
+ * The open partitions of a bridge. New messages go to the current generation; earlier generations come first on each topic ({@link BridgeLogs.Layout}). Thread-safe.
  */
 final class BridgePartitions {
 
@@ -189,8 +189,11 @@ final class BridgePartitions {
         return List.copyOf(generations.get(0).queues);
     }
 
-    synchronized List<PartitionQueue> publishing() {
-        return List.copyOf(generations.get(hasSurplus() ? 1 : 0).queues);
+    /** The earlier generations, oldest first, then the current one. */
+    synchronized List<List<PartitionQueue>> oldestFirst() {
+        return Stream.concat(generations.stream().skip(1), generations.stream().limit(1))
+                .map(generation -> List.copyOf(generation.queues))
+                .toList();
     }
 
     synchronized boolean hasSurplus() {

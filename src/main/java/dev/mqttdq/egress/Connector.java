@@ -22,10 +22,8 @@ import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.client.Network.IoThread;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.Connack;
-import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
-import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +38,7 @@ import org.springframework.util.Assert;
  * <p>Belongs to a loop on the connection's I/O thread. Any thread may call {@link #snapshot}, {@link #flowStats} and {@link
  * #lastProgressNanos}.
  */
-final class Connector implements ConnectionListener<PublishingConnection> {
+final class Connector implements ConnectionListener<PublishingConnection>, Sender.Owner {
 
     private static final Logger log = LoggerFactory.getLogger(Connector.class);
     private static final Duration MAX_GATED = Duration.ofSeconds(10);
@@ -64,14 +62,11 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     private ConnectorState state = ConnectorState.STOPPED;
     private boolean paused;
 
-    /** Whether the last connection had nothing to send. */
-    private boolean closedWhileIdle;
-
     private @Nullable PublishingConnection connection;
     private @Nullable Runnable afterRotation;
     private volatile ConnectorSnapshot snapshot;
 
-    Connector(ConnectorContext context, int index, BridgeSettings settings, List<PartitionQueue> partitions) {
+    Connector(ConnectorContext context, int index, BridgeSettings settings, List<PartitionFeeds.Source> partitions) {
         this.context = context;
         this.index = index;
         this.settings = settings;
@@ -88,7 +83,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         feeds = new PartitionFeeds(
                 partitions, queue -> new PartitionFeed(queue, loop, this::pump, network.held(), () -> this.settings));
 
-        Sender.Parts parts = new Sender.Parts(context, loop, feeds, pumpTask, this::remoteResponded);
+        Sender.Parts parts = new Sender.Parts(context, loop, feeds, pumpTask, this);
         sender = settings.batch().isEnabled() ? new BatchSender(parts, settings) : new MessageSender(parts, settings);
 
         resumption = new SessionResumption(settings, network.random());
@@ -99,6 +94,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
                         this::sessionSettings,
                         new BackOff(network.random()),
                         this)
+                .carrying(sender)
                 .guardedBy(context.runtime().lease())
                 .reconnectingThrough(this::reconnectIfPublishing);
         health = new ConnectorHealth(index, session, sender);
@@ -144,9 +140,9 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         }
     }
 
-    void feedFrom(List<PartitionQueue> partitions) {
-        feeds.replace(partitions);
-
+    /** A former partition holds back fewer topics, or is gone. */
+    void formerPartitionsChanged() {
+        feeds.formerPartitionsChanged();
         pump();
     }
 
@@ -160,9 +156,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
     /** Keeps the connection, but returns the backlog to the disk, where an operator can delete it. */
     void pause(boolean paused) {
         this.paused = paused;
-        context.hangUps().outage(now());
-        // An operator may have deleted a poison message meanwhile.
-        context.hangUps().turns().release(now());
+        context.hangUps().pause(paused, now());
         whenIdle(() -> {
             if (this.paused) {
                 abandonSession("the bridge is paused");
@@ -258,10 +252,15 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         }
     }
 
-    private void remoteResponded() {
+    @Override
+    public void remoteResponded() {
         resumption.acknowledged();
-        closedWhileIdle = false;
-        session.proved();
+        session.progressed();
+    }
+
+    @Override
+    public boolean canAffordHangUp() {
+        return session.canAffordHangUp();
     }
 
     @Override
@@ -270,11 +269,8 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         if (connection == null) {
             connectFailed(reason);
         } else {
-            rejoinWithOthers(connection, reason.disconnect());
             connection = null;
-            endNeedlessBackOff();
-            closedWhileIdle = !sender.hasMessages() && !reason.isBrokerFault();
-            interruptInflight(reason);
+            sender.disconnected(reason, session.action());
             sender.sampleHangUps();
             logDiagnosis();
         }
@@ -282,28 +278,6 @@ final class Connector implements ConnectionListener<PublishingConnection> {
             enter(ConnectorState.CONNECTING);
         }
         snapshot = takeSnapshot();
-    }
-
-    /** If another user's message has closed a shared connection, that user paces the reconnects. */
-    private void rejoinWithOthers(PublishingConnection closed, @Nullable Disconnect facts) {
-        if (facts != null && facts.foreignPublishes() > 0) {
-            closed.whenReopened(() -> loop.execute(() -> session.reconnectAfter(Duration.ZERO)));
-            if (facts.publishes() == 1) {
-                session.proved();
-            }
-        }
-    }
-
-    /**
-     * Idle connections could not get an acknowledgement, so their back-off must not delay the next message. Nor may that
-     * of transient closes delay the search for a poison message.
-     */
-    private void endNeedlessBackOff() {
-        if ((closedWhileIdle && sender.hasMessages()) || sender.endTransientCloses()) {
-            closedWhileIdle = false;
-            session.proved();
-            session.reconnectAfter(BackOff.RECONNECT);
-        }
     }
 
     private void connectFailed(RemoteException reason) {
@@ -321,21 +295,9 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         }
     }
 
-    /** Keeps the deliveries for a resumed session, or requeues their messages. */
-    private void interruptInflight(RemoteException reason) {
-        boolean needsNoBackOff = sender.disconnected(reason);
-        if (needsNoBackOff) {
-            // If few connections last until an acknowledgement, a back-off would starve the link.
-            session.proved();
-        }
-        if (!suspendSession() && sender.interrupt(reason)) {
-            session.proved();
-            session.reconnectAfter(context.hangUps().turns().reconnectDelay());
-        }
-    }
-
     /** Returns whether the messages stay in flight. If a persistent session cannot keep them, the log says why. */
-    private boolean suspendSession() {
+    @Override
+    public boolean suspendSession() {
         if (!resumption.isEnabled() || !sender.hasQos2Inflight()) {
             return false;
         }
@@ -406,7 +368,7 @@ final class Connector implements ConnectionListener<PublishingConnection> {
         if (connection == null && feeds.any(PartitionFeed::blocksOthers)) {
             abandonSession("other messages need the memory");
         }
-        endNeedlessBackOff();
+
         sender.sampleHangUps();
         RemoteException timeout = sender.checkAckTimeout(connection);
         if (timeout != null) {

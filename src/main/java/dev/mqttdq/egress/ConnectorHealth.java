@@ -65,6 +65,14 @@ final class ConnectorHealth {
 
     @Nullable
     DeliveryProblem problem() {
+        DeliveryProblem problem = cause();
+        String wait = session.budgetWait();
+        return problem == null || wait == null
+                ? problem
+                : new DeliveryProblem(problem.cause(), problem.text() + "; " + wait);
+    }
+
+    private @Nullable DeliveryProblem cause() {
         DeliveryProblem diagnosis = diagnosis();
         if (diagnosis == null) {
             return connectionProblem != null ? connectionProblem : sender.problem();

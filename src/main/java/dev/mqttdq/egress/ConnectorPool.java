@@ -4,9 +4,11 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.feed.ConnectorContext;
+import dev.mqttdq.egress.feed.FormerPartition;
+import dev.mqttdq.egress.feed.PartitionFeeds.Source;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
-import dev.mqttdq.egress.retry.HangUpPolicy;
+import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
@@ -16,10 +18,12 @@ import dev.mqttdq.mqtt.client.LinkWarning;
 import dev.mqttdq.mqtt.client.RenewedFiles;
 import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -40,17 +44,18 @@ public final class ConnectorPool {
     private final BridgeSettings settings;
     private final ClientRuntime runtime;
     private final ConnectionLog connections;
-    private final HangUpPolicy hangUps;
+    private final HangUpEvidence hangUps;
     private final AtomicReference<RateLimit> rate;
     private final List<Connector> connectors;
+    private final List<FormerPartition> former = new ArrayList<>();
 
     /**
-     * @param partitions by index
+     * @param generations the partitions by index: those of earlier generations, oldest first, then the current ones
      * @param outbound the start of the outbound flow, which ends at a {@code RemotePublisher} with a {@link dev.mqttdq.egress.retry.RetryAdvice}
      */
     public ConnectorPool(
             BridgeSettings settings,
-            List<PartitionQueue> partitions,
+            List<List<PartitionQueue>> generations,
             ClientRuntime runtime,
             MessageChannel outbound,
             SendingContext sending) {
@@ -58,8 +63,8 @@ public final class ConnectorPool {
         this.runtime = runtime;
         LongSupplier nanoTime = runtime.loop()::nanoTime;
         connections = new ConnectionLog(settings.name(), nanoTime);
-        hangUps =
-                new HangUpPolicy(settings.name(), new BackOff(runtime.network().random()), nanoTime.getAsLong());
+        hangUps = new HangUpEvidence(
+                settings.name(), new BackOff(runtime.network().random()), nanoTime.getAsLong());
         rate = new AtomicReference<>(new RateLimit(settings.maxPublishRate()));
         ConnectorContext context = new ConnectorContext(
                 runtime,
@@ -70,16 +75,33 @@ public final class ConnectorPool {
                 new RepeatedWarning(nanoTime),
                 hangUps,
                 rate);
-        int size = settings.poolSize();
-        connectors = IntStream.range(0, size)
-                .mapToObj(index -> new Connector(context, index, settings, every(size, index, partitions)))
+        List<List<Source>> sources = distribute(generations);
+        connectors = IntStream.range(0, sources.size())
+                .mapToObj(index -> new Connector(context, index, settings, sources.get(index)))
                 .toList();
     }
 
-    private static List<PartitionQueue> every(int size, int first, List<PartitionQueue> partitions) {
-        return IntStream.iterate(first, index -> index < partitions.size(), index -> index + size)
-                .mapToObj(partitions::get)
+    /** Returns the partitions of each connector. */
+    private List<List<Source>> distribute(List<List<PartitionQueue>> generations) {
+        List<List<Source>> byConnector = Stream.<List<Source>>generate(ArrayList::new)
+                .limit(settings.poolSize())
                 .toList();
+        for (int age = 0; age < generations.size(); age++) {
+            List<FormerPartition> predecessors = List.copyOf(former);
+            List<PartitionQueue> partitions = generations.get(age);
+            for (int index = 0; index < partitions.size(); index++) {
+                PartitionQueue queue = partitions.get(index);
+                BooleanSupplier isDeleted = () -> false;
+                if (age < generations.size() - 1) {
+                    FormerPartition partition = new FormerPartition(
+                            queue, runtime.loop(), () -> onEach(Connector::formerPartitionsChanged));
+                    former.add(partition);
+                    isDeleted = partition::hasEnded;
+                }
+                byConnector.get(index % byConnector.size()).add(new Source(queue, predecessors, isDeleted));
+            }
+        }
+        return byConnector;
     }
 
     private void onEach(Consumer<Connector> task) {
@@ -104,6 +126,7 @@ public final class ConnectorPool {
             });
         }
         onEach(Connector::start);
+        former.forEach(partition -> runtime.loop().execute(partition::watch));
     }
 
     private Consumer<Runnable> reconnector(Connector connector) {
@@ -112,13 +135,11 @@ public final class ConnectorPool {
                 .execute(() -> connector.rotateCredentials(() -> runtime.loop().execute(done)));
     }
 
-    /** Replaces the partitions. The current ones must be empty. */
-    public void feedFrom(List<PartitionQueue> partitions) {
-        for (int i = 0; i < connectors.size(); i++) {
-            Connector connector = connectors.get(i);
-            List<PartitionQueue> own = every(connectors.size(), i, partitions);
-            connector.loop().execute(() -> connector.feedFrom(own));
-        }
+    /** These former partitions are empty and deleted. */
+    public void retire(List<PartitionQueue> deleted) {
+        former.stream()
+                .filter(partition -> deleted.contains(partition.queue()))
+                .forEach(partition -> runtime.loop().execute(partition::end));
     }
 
     /** Pauses or resumes sending. Connections stay open. */

@@ -174,7 +174,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         subscribe(accepted, filter, refusal -> {
             if (refusal == null) {
                 problem = null;
-                session.proved();
+                session.progressed();
                 subscribeToReports(accepted);
             } else {
                 session.renew(new RemoteException(

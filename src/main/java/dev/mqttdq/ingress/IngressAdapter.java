@@ -60,9 +60,14 @@ public final class IngressAdapter extends SourceAdapter {
         return sessions.session();
     }
 
-    /** Ends a pending reconnect back-off. */
-    public void connectNow() {
-        loop.execute(() -> session().connectNow());
+    /** Another user has just connected to the source broker. */
+    public void brokerIsReachable() {
+        loop.execute(() -> session().brokerIsReachable());
+    }
+
+    /** Whether the next connect waits for the connect budget. */
+    public boolean waitsForBudget() {
+        return session().waitsForBudget();
     }
 
     /** Call it before the start. */

@@ -9,12 +9,6 @@ public final class BackOff {
     /** For cheap retries that block nothing, such as starting a bridge or binding a port. */
     public static final Duration STEADY = Duration.ofSeconds(5);
 
-    /** After a connection that the broker had accepted. */
-    public static final Duration RECONNECT = Duration.ofMillis(250);
-
-    /** So many connections in a row may end without an acknowledgement before that delay grows. */
-    public static final int QUICK_RECONNECTS = 8;
-
     private static final Duration LONGEST = Duration.ofSeconds(60);
     private static final double JITTER = 0.25;
     /** Enough to reach any maximum, and few enough not to overflow. */

@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt;
 
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import java.time.Duration;
 
 /**
  * Follows the network connections to one broker, however many users each has. Called on their I/O threads; no method may block. Each
@@ -15,6 +16,15 @@ public interface ConnectionObserver {
     int UNCONFIRMED_FOR_QOS_1 = 2;
 
     default void connecting(MqttConnection connection, ConnectionSettings settings) {}
+
+    /**
+     * How long the next socket of this attempt has to wait for the hard limit on connects.
+     *
+     * @param reopening whether the attempt has just ended an earlier socket, to negotiate the version or the client ID
+     */
+    default Duration untilAllowed(MqttConnection connection, boolean reopening) {
+        return Duration.ZERO;
+    }
 
     /** @param clientId differs from that of the settings if the broker has refused that one */
     default void accepted(MqttConnection connection, String clientId) {}

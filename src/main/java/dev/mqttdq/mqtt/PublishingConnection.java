@@ -45,9 +45,6 @@ public interface PublishingConnection extends MqttConnection {
     /** Whether no response can be expected yet: the oldest unacknowledged packet may be in transit, or reading is paused. */
     boolean isTransferring();
 
-    /** After a close, runs a task once, on any thread, when a user of this shared connection has opened it again. */
-    default void whenReopened(Runnable task) {}
-
     /** Whether messages wait for the rate limit of the broker's profile. */
     boolean isRateLimited();
 

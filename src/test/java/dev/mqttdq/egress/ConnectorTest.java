@@ -311,7 +311,7 @@ class ConnectorTest {
     private ConnectorPool start(BridgeSettingsBuilder settings, MemoryQueue partition) {
         ConnectorPool pool = new ConnectorPool(
                 settings.build(Path.of("")),
-                List.of(partition),
+                List.of(List.of(partition)),
                 remote.runtime(),
                 RemoteSide.outbound(),
                 new SendingContext(

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
@@ -169,8 +170,9 @@ class HangUpsIT {
         peer.on(
                 PUBLISH,
                 exchange -> (exchange.packet().qos() == 2 ? Reaction.HANG_UP : Reaction.ANSWER).react(exchange));
-        try (RemoteSide bridge =
-                RemoteSide.opened(BridgeSettingsBuilder.to(peer.port()).build(directory), InstantSource.system())) {
+        // Before the first acknowledgement, each connection takes a token of the connect budget.
+        BridgeSettingsBuilder settings = BridgeSettingsBuilder.to(peer.port()).link(Map.of("max_reconnect_delay_s", 1));
+        try (RemoteSide bridge = RemoteSide.opened(settings.build(directory), InstantSource.system())) {
             bridge.appendAll(IntStream.range(0, 20)
                     .mapToObj(i -> Taboo.message("bad/" + i, TEXT, Qos.EXACTLY_ONCE, false))
                     .toList());

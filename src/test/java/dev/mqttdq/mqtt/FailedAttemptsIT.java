@@ -4,8 +4,10 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.CONNECT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.config.value.Records;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.mqtt.client.ConnectionLog;
@@ -28,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -180,7 +183,14 @@ class FailedAttemptsIT {
     }
 
     private SupervisedConnection session(String clientId, ProtocolVersion version, int port) {
-        ConnectionSettings settings = TestSessions.at(port, SslSettings.OFF, version, 0);
+        // The connect budget refills as fast as the back-off below.
+        BrokerSettings.LinkSettings link =
+                new BrokerSettings.LinkSettings(null, null, Duration.ofMillis(1), 0, 0, null, true);
+        BrokerSettings broker = Records.copy(
+                BrokerSettings.class,
+                TestSessions.at(port, SslSettings.OFF, version, 0).broker(),
+                Map.of("link", link));
+        ConnectionSettings settings = ConnectionSettings.ofPublisher(broker, version, "test", Duration.ofMinutes(1));
         return SupervisedConnection.publishing(
                 new ConnectionLog(clientId, loop::nanoTime),
                 loop,

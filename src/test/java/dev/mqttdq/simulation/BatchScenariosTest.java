@@ -487,13 +487,14 @@ class BatchScenariosTest {
     }
 
     @Test
-    void theSearchForASizeThatTheBrokerAcceptsDoesNotBackOff() {
+    void theSearchForASizeThatTheBrokerAcceptsWaitsOnlyForTheConnectBudget() {
         network.cloud.maxPayloadBytes = 300;
         Node site = network.start(
                 "a", sending("a") + "batch.receipts = false", "remotes.cloud.max_reconnect_delay_s = 60\n");
 
         burst(site, "d/1", 2_000, 16);
-        network.run(ofSeconds(6));
+        // Nothing was ever accepted, so all but six of the reconnects wait 10 s for a token.
+        network.run(ofSeconds(66));
 
         assertThat(network.cloud.published("batches/a")).isNotEmpty();
     }

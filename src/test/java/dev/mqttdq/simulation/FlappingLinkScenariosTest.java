@@ -116,7 +116,10 @@ class FlappingLinkScenariosTest {
 
         site.uplink.onConnect = flapping;
 
-        site.runUntil(ofSeconds(20), () -> site.bridge("up").counts().publish() == 1);
+        // Without progress, each connection takes a token of the connect budget.
+        int before = site.connectionAttempts;
+        site.runUntil(ofMinutes(2), () -> site.bridge("up").counts().publish() == 1);
+        assertThat(site.connectionAttempts - before).isLessThanOrEqualTo(8);
     }
 
     /** Each cut comes half a round trip after the message is sent. */
@@ -139,6 +142,9 @@ class FlappingLinkScenariosTest {
     void cutsThatRaiseNoSuspicionCauseNoBackOff() throws IOException {
         site.start(UP + "bridges.up.batch { topic = b, receipts = true, max_delay = 0s }");
         site.run(ofSeconds(5));
+        // Reconnects are free only on a link that has made progress.
+        publishLive(1, 1);
+        site.run(ofSeconds(1));
         cutAfter(IntStream.range(0, 14)
                 .mapToObj(connection -> connection % 3 == 2 ? 1_750 : 900)
                 .toList());

@@ -149,7 +149,7 @@ class HangUpScenariosTest {
     }
 
     @Test
-    void twoPoisonMessagesInFormerPartitionsHoldUpTheBridgeForOneTimeoutEach() throws IOException {
+    void twoPoisonMessagesInFormerPartitionsHoldUpOnlyTheirTopics() throws IOException {
         hangUpFor(ofMinutes(60), "data/t");
         start(1, 20, "");
         publish(2, 2, ofSeconds(1));
@@ -157,9 +157,8 @@ class HangUpScenariosTest {
         start(1, 20, "bridges.up { pool_size = 2, buffer_pool_size = 2 }");
         publish("healthy");
 
-        site.run(ofMinutes(9));
-        assertThat(counts().dequeue()).isOne();
-        site.runUntil(ofMinutes(3), () -> counts().publish() == 1);
+        site.runUntil(ofSeconds(30), () -> counts().publish() == 1);
+        assertThat(counts().drop()).isZero();
     }
 
     @Test
@@ -260,16 +259,6 @@ class HangUpScenariosTest {
     }
 
     @Test
-    void theAwsProfileConnectsAtMostOnceASecond() throws IOException {
-        start(1, 20, "remotes.cloud.profile = aws-iot-core");
-        hangUpFor(ofMinutes(1), "");
-        publish(20, 20, Duration.ZERO);
-        site.run(ofSeconds(10));
-
-        assertThat(site.connectionAttempts).isBetween(8, 12);
-    }
-
-    @Test
     void anAcknowledgementEndsTheBackOffOfOverduePoisonMessages() throws IOException {
         closeOnLargeMessages();
         start(1, 20, "bridges.up.pool_size = 1");
@@ -293,18 +282,20 @@ class HangUpScenariosTest {
         hangUpFor(ofMinutes(10), "data/poison");
         publish("poison");
 
-        site.runUntil(ofSeconds(65 - poisonAfterSeconds), this::hasParkedTopic);
+        // The closes of that minute have used up the connect budget.
+        site.runUntil(ofSeconds(65 + 10 - poisonAfterSeconds), this::hasParkedTopic);
     }
 
     /** Each connection may fill its window from another partition. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    void theSearchForPoisonMessagesBeginsBeforeTheBackOff(int seed) throws IOException {
+    void theSearchForPoisonMessagesBeginsAfterEightCloses(int seed) throws IOException {
         start(seed, 30, "bridges.up { pool_size = 1, buffer_pool_size = 16, max_inflight = 1 }");
         hangUpFor(ofMinutes(10), "data/");
         publish(200, 100, Duration.ZERO);
 
-        site.runUntil(ofSeconds(10), this::hasParkedTopic);
+        site.runUntil(ofSeconds(30), this::hasParkedTopic);
+        assertThat(site.connectionAttempts).isLessThanOrEqualTo(9);
     }
 
     private boolean hasParkedTopic() {

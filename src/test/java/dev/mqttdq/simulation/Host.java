@@ -36,6 +36,7 @@ final class Host {
     private boolean down;
 
     private boolean bootDue;
+    private long bootedAtNanos;
 
     /** @param anyHang whether the disk of any host {@linkplain #isRecoveringFromHang has hung recently} */
     Host(String name, World world, IntegrationFlowContext flows, BooleanSupplier anyHang) throws IOException {
@@ -89,6 +90,7 @@ final class Host {
     }
 
     private void boot() {
+        bootedAtNanos = world.scheduler.nanoTime();
         SimulatedService started = new SimulatedService(world, this, flows, () -> routesChanged);
         service = started;
         started.platform.hangStorageUntil(storageHangsUntil);
@@ -107,6 +109,10 @@ final class Host {
                 kill();
             }
         });
+    }
+
+    boolean hasRestartedWithin(Duration time) {
+        return bootedAtNanos > 0 && world.scheduler.nanoTime() - bootedAtNanos < time.toNanos();
     }
 
     boolean isRecoveringFromHang() {

@@ -38,7 +38,11 @@ final class LastingBridgeFaults {
         return new BrokerDown(world.local);
     }
 
-    private List<Link> linksTo(ModelBroker broker) {
+    LastingFault flappingLink() {
+        return new FlappingLink();
+    }
+
+    List<Link> linksTo(ModelBroker broker) {
         return hosts.all().stream()
                 .flatMap(host -> host.links().stream())
                 .filter(link -> link.leadsTo(broker))
@@ -54,12 +58,6 @@ final class LastingBridgeFaults {
         @Override
         public Reach.Event event() {
             return Reach.Event.LASTING_FLAPPING_LINK;
-        }
-
-        /** Cuts hide which message is at fault, and restart its timeout. */
-        @Override
-        public boolean combinesWith(LastingFault other) {
-            return other.event() != Reach.Event.LASTING_POISON_TOPIC;
         }
 
         @Override

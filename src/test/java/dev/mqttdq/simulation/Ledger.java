@@ -738,13 +738,6 @@ final class Ledger {
                 .toList();
     }
 
-    List<Message> unsettledPoison(String route) {
-        return messages.stream()
-                .filter(message ->
-                        message.poison && message.route.equals(route) && message.written && message.settlements == 0)
-                .toList();
-    }
-
     private boolean hasSuccessor(Message replaced) {
         return messages.subList(replaced.id + 1, messages.size()).stream()
                 .anyMatch(newer -> newer.topic.equals(replaced.topic)

@@ -65,6 +65,7 @@ final class Liveness {
     private void chooseFaults() {
         List<LastingFault> candidates = new ArrayList<>(new LastingBridgeFaults(world, hosts).all());
         candidates.addAll(new LastingClientFaults(world, hosts).all());
+        candidates.addAll(new LastingFaultPairs(world, hosts).all());
         String only = System.getProperty("simulation.lasting", "");
         Collections.shuffle(candidates, world.lastingChoice);
         candidates.removeIf(fault -> !fault.applies() || !fault.event().name().contains(only));

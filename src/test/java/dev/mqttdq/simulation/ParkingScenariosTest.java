@@ -83,17 +83,18 @@ class ParkingScenariosTest {
     }
 
     @Test
-    void anOutageReturnsTheMessagesToTheDiskAndRestartsTheTimeout() {
+    void anOutageReturnsTheMessagesToTheDiskAndPausesTheTimeout() {
         Outbound bridge = parkFor(ofMinutes(4), 3);
         site.runUntil("it hangs up", ofMinutes(1), () -> !bridge.connectors().isConnected());
         site.link.setState(Link.State.REFUSING);
-        site.run(ofSeconds(5));
+        site.run(ofMinutes(10));
         assertThat(connector(bridge).backlog()).isZero();
-
         site.link.setState(Link.State.UP);
-        site.run(ofMinutes(4));
+        site.runUntil("it is connected", ofMinutes(1), bridge.connectors()::isConnected);
+        site.run(ofSeconds(2));
+
         assertThat(bridge.dropped()).isEmpty();
-        site.runUntil("it times out", ofMinutes(3), () -> bridge.queued() == 2);
+        site.runUntil("it times out", ofSeconds(70), () -> bridge.queued() == 2);
     }
 
     @Test

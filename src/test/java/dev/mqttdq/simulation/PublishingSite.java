@@ -120,7 +120,7 @@ final class PublishingSite implements AutoCloseable {
                 Stream.generate(MemoryQueue::new).limit(settings.poolSize()).toList();
         ConnectorPool pool = new ConnectorPool(
                 settings,
-                List.copyOf(partitions),
+                List.of(List.copyOf(partitions)),
                 new ClientRuntime(
                         network.ingressLoop(settings.name(), scheduler::nanoTime), network, scheduler.clock()),
                 RemoteSide.outbound(),

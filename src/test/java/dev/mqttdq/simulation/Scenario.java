@@ -111,6 +111,7 @@ final class Scenario {
             Map.entry("connect_timeout_s", List.of(8)),
             Map.entry("connections", List.of(0, 1, 2)),
             Map.entry("max_reconnect_delay_s", List.of(2)),
+            Map.entry("max_connects_per_minute", List.of(0, 14)),
             Map.entry("max_bytes_per_second", List.of(0, "100KB")),
             Map.entry("max_packet_size", List.of("auto", MAX_PACKET_BYTES)),
             Map.entry("fallback_servers", List.of("[\"127.0.0.1:" + FALLBACK_PORT + "\"]")),
@@ -321,6 +322,15 @@ final class Scenario {
         do {
             reloadable.put(route, chooseFor(route));
         } while (!load(hostOf(route)));
+    }
+
+    /** The next reload leaves the route's backlog in former partitions. */
+    void addPartition(String route) {
+        reloadable.merge(
+                route,
+                ", buffer_pool_size = " + (bridge(route).bufferPoolSize() + 1),
+                (old, added) -> old.replaceAll(", buffer_pool_size = \\d+", "") + added);
+        loadChanged(hostOf(route));
     }
 
     boolean isBatched() {

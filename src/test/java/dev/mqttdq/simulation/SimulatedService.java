@@ -81,7 +81,7 @@ final class SimulatedService implements ActiveConfiguration {
             long unsettledDrops,
             long backlog,
             long heldInMemory,
-            boolean hasFormerPartitions,
+
             String text) {
 
         /** @param receiver null if it is not running */
@@ -95,7 +95,6 @@ final class SimulatedService implements ActiveConfiguration {
                     unsettledDrops,
                     backlog,
                     heldInMemory,
-                    hasFormerPartitions,
                     text + "; " + (receiver == null ? "no receiver" : receiver.text));
         }
     }
@@ -306,7 +305,6 @@ final class SimulatedService implements ActiveConfiguration {
                                     0,
                                     queue.messages(),
                                     0,
-                                    false,
                                     queue.toString())));
         }
         bridges.operations().bridges().stream()
@@ -328,7 +326,6 @@ final class SimulatedService implements ActiveConfiguration {
 
     private Status status(BridgeSnapshot bridge) {
         lossReports.check(unit(bridge.name()), bridge);
-        BridgeSettings settings = configuration.bridges().get(bridge.name());
         return new Status(
                 unit(bridge.name()),
                 bridge.status() == BridgeStatus.OK,
@@ -340,7 +337,6 @@ final class SimulatedService implements ActiveConfiguration {
                         + Math.min(drops(bridge, "unmatched"), world.ledger.sentOfDisabledBridges()),
                 bridge.counts().enqueue() - bridge.counts().dequeue(),
                 bridge.inflight() + bridge.backlog(),
-                settings != null && bridge.buffers().size() > settings.bufferPoolSize(),
                 bridge.name() + " " + bridge.status() + ": " + bridge.statusReason());
     }
 

@@ -29,8 +29,6 @@ final class Simulation {
     /** The longest in a {@link Scenario}. Each poison message holds its topic for this long. */
     private static final Duration HANG_UP_TIMEOUT = Duration.ofMinutes(5);
 
-    private static final Duration OPERATOR_DELAY = Duration.ofMinutes(20);
-
     /** By then, whatever was in flight at a pause has been acknowledged or has timed out. */
     private static final Duration PAUSE_COMPLETE = Duration.ofSeconds(100);
 
@@ -65,6 +63,7 @@ final class Simulation {
         faults = new Faults(world, hosts);
         liveness = new Liveness(world, hosts);
         statusCauses = new StatusCauses(world);
+        world.remote.policy(ConnectWatch.class).check = new ConnectBounds(world, hosts)::check;
     }
 
     Reach reach() {
@@ -125,40 +124,6 @@ final class Simulation {
                 .sum();
     }
 
-    /**
-     * Without dead letters, several poison topics are dropped only if the remote accepts something else. In former
-     * partitions nothing else is sent, so the bridge waits for an operator, who acts on the status.
-     */
-    private void deletePoisonThatCannotTimeOut() {
-        hosts.statuses().forEach((route, status) -> {
-            if (!status.hasFormerPartitions()
-                    || !world.scenario.routes().contains(route)
-                    || world.scenario.bridge(route).queue().deadLetterBytes() > 0) {
-                return;
-            }
-            List<Message> poison = ledger.unsettledPoison(route);
-            if (poison.stream().map(message -> message.topic).distinct().count() > 1
-                    && status.text().contains("the connection fails after publishing to")) {
-                delete(route, poison);
-            }
-        });
-    }
-
-    private void delete(String route, List<Message> poison) {
-        Duration step = Duration.ofSeconds(2);
-        Host host = hosts.of(route);
-        ledger.faults.begins(Fault.PAUSE, step.multipliedBy(poison.size() + 1));
-        host.pause(route);
-        hosts.runFor(step);
-        // Each deletion removes the first message of a topic from both its former and its new partition.
-        poison.forEach(message -> message.excuse("an operator deleted it from a former partition"));
-        for (Message message : poison) {
-            host.service().deleteIfFirst(message);
-            hosts.runFor(step);
-        }
-        host.resume(route);
-    }
-
     private void drain() {
         int published = ledger.size();
         // A probe could free a stuck bridge, so none is published yet. Only poison messages may remain: without an
@@ -190,13 +155,13 @@ final class Simulation {
                 .filter(message -> message.poison)
                 .collect(Collectors.groupingBy(message -> message.route, Collectors.counting()))
                 .values();
-        // In former partitions they hold up their whole bridge, so nothing is acknowledged and each wait doubles.
+        // While nothing is acknowledged, each wait doubles.
         long timeouts = poisonByRoute.stream()
                 .mapToLong(count -> Math.max(count, 1L << Math.min(MAX_DOUBLINGS, count - 1)))
                 .sum();
         long end = scheduler.nanoTime()
                 + RECOVERY_LIMIT.plus(HANG_UP_TIMEOUT.multipliedBy(timeouts)).toNanos();
-        long operatorAtNanos = scheduler.nanoTime() + OPERATOR_DELAY.toNanos();
+
         while (!condition.getAsBoolean()) {
             if (scheduler.nanoTime() >= end) {
                 throw new AssertionError("%s; pending: %s; overwritten: %s; status: %s"
@@ -208,9 +173,7 @@ final class Simulation {
                                         .map(SimulatedService.Status::text)
                                         .toList()));
             }
-            if (scheduler.nanoTime() >= operatorAtNanos) {
-                deletePoisonThatCannotTimeOut();
-            }
+
             eachRound.run();
             hosts.runFor(Duration.ofSeconds(10));
         }

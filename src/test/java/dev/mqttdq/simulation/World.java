@@ -52,6 +52,7 @@ final class World {
                 scenario.configuration(Scenario.MAIN_HOST).remotes().get("r").profile() != null;
         local = LedgerPolicy.broker("local", scheduler, ledger, trace, 0, random);
         remote = LedgerPolicy.broker("remote", scheduler, ledger, trace, profiled ? Scenario.PROFILE_RATE : 0, random);
+        remote.policies.add(0, new ConnectWatch(scheduler));
         for (ModelBroker broker : List.of(local, remote)) {
             Stream.of(ModelBroker.Choice.values())
                     .filter(any -> random.nextBoolean())

@@ -61,7 +61,7 @@ public final class RemoteSide implements AutoCloseable {
                 .toList();
         pool = new ConnectorPool(
                 settings,
-                partitions,
+                List.of(partitions),
                 loops.runtime(),
                 outbound(),
                 new SendingContext(

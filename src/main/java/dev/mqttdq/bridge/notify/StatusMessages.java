@@ -130,7 +130,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
     public List<String> warnings() {
         return Stream.ofNullable(sender)
                 .flatMap(active -> active.recipients.stream())
-                .flatMap(recipient -> recipient.denials.values().stream())
+                .flatMap(Recipient::warnings)
                 .toList();
     }
 
@@ -355,6 +355,14 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
                     listener);
         }
 
+        Stream<String> warnings() {
+            Stream<String> wait = Stream.ofNullable(session.budgetWait())
+                    .map(text ->
+                            "notify.at: the connection for status messages to %s closes repeatedly, and is %s; check that no other site has this node name"
+                                    .formatted(broker.called(), text));
+            return Stream.concat(denials.values().stream(), wait);
+        }
+
         void start() {
             if (broker.address() == null) {
                 log.error(
@@ -413,7 +421,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         private void responded(String to, @Nullable RemoteException refusal) {
             awaitingSince = null;
             if (refusal == null) {
-                session.proved();
+                session.progressed();
                 denials.remove(to);
             } else if (refusal.reason() == Reason.REASON_CODE) {
                 String warning =

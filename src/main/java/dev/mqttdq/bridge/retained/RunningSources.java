@@ -72,7 +72,7 @@ public final class RunningSources {
             public boolean isOpen() {
                 return subscribersAt(remote)
                         .map(byBridge::get)
-                        .allMatch(ingress -> ingress != null && isReady(ingress.state()));
+                        .allMatch(ingress -> ingress != null && (ingress.waitsForBudget() || isReady(ingress.state())));
             }
 
             @Override
@@ -80,7 +80,7 @@ public final class RunningSources {
                 subscribersAt(remote)
                         .map(byBridge::get)
                         .filter(Objects::nonNull)
-                        .forEach(IngressAdapter::connectNow);
+                        .forEach(IngressAdapter::brokerIsReachable);
             }
         };
     }

@@ -104,7 +104,8 @@ public final class StatusRules {
         if (bridge.owner() != null && (finding == Finding.STORE_BROKEN || finding == Finding.STORE_DAMAGED)) {
             return "Check the Kafka topic named in the error, and who may change it";
         }
-        SourceWarning warning = warningBehind(finding, bridge);
+        SourceWarning warning = finding.isDisconnect() ? warning(bridge, LinkWarning.BANNED) : null;
+        warning = warning == null ? warningBehind(finding, bridge) : warning;
         if (warning != null) {
             return warning.advice();
         }
@@ -129,10 +130,7 @@ public final class StatusRules {
             return "Check the remote's ACL rules and quota for the rejected topic";
         }
         SourceWarning disconnects = warning(bridge, LinkWarning.FREQUENT_DISCONNECTS);
-        if (disconnects != null
-                && (finding == Finding.NONE_CONNECTED
-                        || finding == Finding.SOME_CONNECTED
-                        || finding == Finding.LOCAL_DISCONNECTED)) {
+        if (disconnects != null && finding.isDisconnect()) {
             return disconnects.advice();
         }
         if (finding == Finding.OK
@@ -500,6 +498,10 @@ public final class StatusRules {
             this.error = error;
             this.sentence = sentence;
             this.advice = advice;
+        }
+
+        boolean isDisconnect() {
+            return this == NONE_CONNECTED || this == SOME_CONNECTED || this == LOCAL_DISCONNECTED;
         }
     }
 }

@@ -214,6 +214,8 @@ public record BrokerSettings(
      *     it accepts a connection. Unset: stay on the fallback until its connection closes.
      * @param maxReconnectDelay Maximum reconnect back-off in seconds. Unset: 60, or 10 for subscriptions at the local
      *     broker, which also retry a refused TCP connection every 100 to 250 ms.
+     * @param maxConnectsPerMinute Limit on the connects of each client ID in any 60 seconds, for brokers that ban
+     *     frequent connects. 0: no limit, or 14 for a day after a ban.
      * @param maxBytesPerSecond Cap on the MQTT bytes per second that all bridges of this instance publish to this broker; 0 for no cap.
      * @param clientid Exact client ID, for brokers that bind it to a device. All bridges then publish and subscribe on one connection,
      *     with this broker's {@code proto_ver} and {@code keepalive_s}. QoS 2 is published as QoS 1 unless {@code session_expiry_s} is 0.
@@ -223,11 +225,12 @@ public record BrokerSettings(
             @Nullable List<ServerAddress> fallbackServers,
             @Name("primary_retry_s") @Min(1) @Nullable Duration primaryRetry,
             @Name("max_reconnect_delay_s") @Min(1) @Nullable Duration maxReconnectDelay,
+            @Quiet @DefaultValue("0") @Min(0) int maxConnectsPerMinute,
             @Quiet @DefaultValue("0") @Min(0) long maxBytesPerSecond,
             @Nullable String clientid,
             @Quiet @DefaultValue("true") boolean topicAliases) {
 
-        public static final LinkSettings DEFAULT = new LinkSettings(null, null, null, 0, null, true);
+        public static final LinkSettings DEFAULT = new LinkSettings(null, null, null, 0, 0, null, true);
     }
 
     /** The server followed by its fallbacks. */

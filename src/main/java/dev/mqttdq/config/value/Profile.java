@@ -110,7 +110,7 @@ public enum Profile {
 
     /** The shortest pause between two connections of one client ID. */
     public Duration connectInterval() {
-        return this == AWS_IOT_CORE ? Duration.ofSeconds(1) : Duration.ZERO;
+        return this == AWS_IOT_CORE || this == AZURE_EVENT_GRID ? Duration.ofSeconds(1) : Duration.ZERO;
     }
 
     /** The most unacknowledged bytes of a connection; a larger message is sent alone. */

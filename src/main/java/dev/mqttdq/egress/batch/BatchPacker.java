@@ -106,17 +106,22 @@ final class BatchPacker {
     }
 
     List<StreamCursor> cursors() {
-        if (!cursorFeeds.equals(feeds.all())) {
+        if (cursorFeeds.size() != feeds.all().size()) {
             cursorFeeds = feeds.all();
-            RandomGenerator random = context.runtime().network().random();
-            cursors = cursorFeeds.stream()
-                    .map(feed -> new StreamCursor(
-                            feed,
-                            BatchHeader.newStreamId(random),
-                            settings.get().batch().receipts()))
-                    .toList();
+            // Feeds are only removed, when a former partition is deleted. The others keep their positions.
+            cursors = cursors.isEmpty()
+                    ? cursorFeeds.stream().map(this::newCursor).toList()
+                    : cursors.stream()
+                            .filter(cursor -> cursorFeeds.contains(cursor.feed))
+                            .toList();
         }
         return cursors;
+    }
+
+    private StreamCursor newCursor(PartitionFeed feed) {
+        RandomGenerator random = context.runtime().network().random();
+        return new StreamCursor(
+                feed, BatchHeader.newStreamId(random), settings.get().batch().receipts());
     }
 
     long waitingMessages() {

@@ -1,7 +1,7 @@
 package dev.mqttdq.egress.batch;
 
 import dev.mqttdq.egress.retry.HangUp;
-import dev.mqttdq.egress.retry.HangUpPolicy;
+import dev.mqttdq.egress.retry.HangUpEvidence;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds out why the remote refuses batches. It cannot see inside one, so the only fault of a message is its size. Batches are halved
  * until one is accepted or holds a single message. A hang-up on that message parks its partition, under
- * the {@link HangUpPolicy}. Belongs to the connector's loop.
+ * the {@link HangUpEvidence}. Belongs to the connector's loop.
  */
 final class BatchRefusals {
 
@@ -17,7 +17,7 @@ final class BatchRefusals {
     private static final double SIMILAR_SIZE = 0.9;
     private static final long UNLIMITED = Integer.MAX_VALUE;
 
-    private final HangUpPolicy policy;
+    private final HangUpEvidence policy;
     private final Map<StreamCursor, HangUp> parked = new LinkedHashMap<>();
     private long maxBytes = UNLIMITED;
 
@@ -41,7 +41,7 @@ final class BatchRefusals {
 
     private int largestAcceptedBytes;
 
-    BatchRefusals(HangUpPolicy policy) {
+    BatchRefusals(HangUpEvidence policy) {
         this.policy = policy;
     }
 
@@ -161,17 +161,11 @@ final class BatchRefusals {
         return ++closes;
     }
 
-    /**
-     * This batch was the oldest in flight at a suspicious close. It is first resent alone, because a later one may be the
-     * cause. Returns whether the search has advanced.
-     */
-    boolean suspected(BatchPacker.Packed batch) {
-        if (failuresInARow++ == 0) {
-            return true;
+    /** This batch was the oldest in flight at a suspicious close. It is first resent alone, because a later one may be the cause. */
+    void suspected(BatchPacker.Packed batch) {
+        if (failuresInARow++ > 0) {
+            narrow(batch);
         }
-        long before = maxBytes();
-        narrow(batch);
-        return maxBytes() < before;
     }
 
     private void narrow(BatchPacker.Packed batch) {

@@ -7,15 +7,14 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.retry.HangUp;
-import dev.mqttdq.egress.retry.HangUpPolicy;
-import dev.mqttdq.egress.retry.HangUpPolicy.Suspicion;
-import dev.mqttdq.egress.retry.PublishFailure;
+import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.send.ConnectorState;
 import dev.mqttdq.egress.send.Sender;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
+import dev.mqttdq.mqtt.client.ClosePolicy.Action;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -26,6 +25,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -97,7 +97,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
             return;
         }
         if (!refusals.parked().isEmpty() && refusals.suspect() == null) {
-            StreamCursor due = turns.nextRetry(this, refusals.parked(), now());
+            StreamCursor due = turns.nextRetry(this, canAffordHangUp() ? refusals.parked() : Map.of(), now());
             if (due != null) {
                 refusals.retry(due);
             }
@@ -256,7 +256,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
     }
 
     @Override
-    protected int countClose() {
+    public int countClose() {
         return refusals.countClose(inflight.stream()
                 .mapToInt(delivery -> delivery.batch().payload().length)
                 .max()
@@ -264,35 +264,49 @@ public final class BatchSender extends Sender<BatchDelivery> {
     }
 
     @Override
-    public boolean interrupt(RemoteException reason) {
-        BatchDelivery oldest = oldestInflight();
-        boolean advanced = false;
-        if (oldest != null && unsettled.contains(oldest)) {
-            boolean suspected = suspicion == Suspicion.SUSPECTED;
-            boolean isRetry =
-                    refusals.parked().containsKey(oldest.batch().first().cursor());
-            boolean alone = unsettled.size() == 1 && oldest.batch().messages() == 1 && wasAlone(reason);
-            if ((suspected || isRetry) && alone) {
-                park(oldest, reason);
-                advanced = true;
-            } else if (suspected) {
-                advanced = refusals.suspected(oldest.batch());
-                rejection = null;
-            }
+    protected InFlight lonePacket() {
+        BatchDelivery only = inflight.iterator().next();
+        if (unsettled.size() != 1 || !unsettled.contains(only) || only.batch().messages() > 1) {
+            return InFlight.SEVERAL;
         }
-        requeue(reason);
-        return advanced;
+        return refusals.parked().containsKey(only.batch().first().cursor()) ? InFlight.RETRY : InFlight.ALONE;
     }
 
-    private void park(BatchDelivery single, RemoteException reason) {
+    @Override
+    public boolean recordHangUp(RemoteException reason) {
+        BatchDelivery single = unsettled.element();
         StreamCursor.Section section = single.batch().first();
         // Any other defect is that of all batches.
         boolean defective = reason.code() == ReasonCodes.PACKET_TOO_LARGE;
-        HangUpPolicy.Decision decision = hungUp(new HangUpPolicy.Attempt(
-                section.firstOffset(), single.publish(), refusals.parked().get(section.cursor()), reason, defective));
-        refusals.park(section.cursor(), decision.hangUp(), single.batch().payload().length);
-        if (decision.kind() == PublishFailure.Kind.POISON) {
-            drop(single, DropReason.HUNG_UP, String.valueOf(reason.getMessage()));
+        HangUp hangUp = hungUp(new HangUpEvidence.Attempt(
+                section.firstOffset(),
+                single.publish(),
+                single.sentAtNanos(),
+                refusals.parked().get(section.cursor()),
+                reason,
+                defective));
+        refusals.park(section.cursor(), hangUp, single.batch().payload().length);
+        return hangUp.isConclusive();
+    }
+
+    @Override
+    protected void interrupt(RemoteException reason, Action action) {
+        BatchDelivery oldest = oldestInflight();
+        if (action == Action.DEAD_LETTER) {
+            drop(unsettled.element(), DropReason.HUNG_UP, String.valueOf(reason.getMessage()));
+        } else if (action == Action.SEND_SINGLY && oldest != null && unsettled.contains(oldest)) {
+            refusals.suspected(oldest.batch());
+            rejection = null;
+        }
+        requeue(reason);
+    }
+
+    @Override
+    public void reconfigure(BridgeSettings next) {
+        super.reconfigure(next);
+        if (rejection != null) {
+            rejection = null;
+            resumeAt = now();
         }
     }
 
@@ -479,7 +493,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
         if (refusals.failuresInARow() < 2) {
             return null;
         }
-        if (rejection != null && (hasMessages() || packer.waitingMessages() > 0)) {
+        if (rejection != null && (isBehind() || packer.waitingMessages() > 0)) {
             return rejection;
         }
         return packer.waitingMessages() + unsettled.size() == 0

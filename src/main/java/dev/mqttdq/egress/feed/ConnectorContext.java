@@ -1,7 +1,7 @@
 package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.egress.retry.HangUpPolicy;
+import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
@@ -26,7 +26,7 @@ public record ConnectorContext(
         ConnectionLog connections,
         RepeatedWarning drops,
         RepeatedWarning refusals,
-        HangUpPolicy hangUps,
+        HangUpEvidence hangUps,
         AtomicReference<RateLimit> rate) {
 
     /** When a message first reached the bridge, by the system clock. */

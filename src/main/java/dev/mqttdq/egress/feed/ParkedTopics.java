@@ -26,11 +26,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics of a partition that wait for a retry or for {@code topic_interval_ms}, while other topics continue. Only offsets are kept;
+ * The topics of a partition that wait for a retry, a former partition or {@code topic_interval_ms}, while other topics continue. Only offsets are kept;
  * the messages are read again, in order, when their topic resumes. Belongs to the connector's loop.
  *
  * <p>A long backlog is not kept even as offsets: its tail is {@linkplain PartitionQueue#defer deferred} to the store, and recalled once
@@ -55,6 +56,7 @@ final class ParkedTopics {
     private final ReadAheadMemory memory;
     private final AttemptHistory attempts;
     private final Set<Long> inflight;
+    private final Predicate<String> heldBack;
     private final TopicIntervals intervals = new TopicIntervals();
     private final TopicIntervals retainedIntervals = new TopicIntervals();
     private final Map<String, Parked> parked = new HashMap<>();
@@ -79,7 +81,10 @@ final class ParkedTopics {
 
     private int generation;
 
-    /** @param inflight a live view of the offsets in flight */
+    /**
+     * @param inflight a live view of the offsets in flight
+     * @param heldBack whether a former partition still has messages of a topic
+     */
     ParkedTopics(
             PartitionQueue queue,
             EventLoop loop,
@@ -87,7 +92,9 @@ final class ParkedTopics {
             Supplier<BridgeSettings> settings,
             ReadAheadMemory memory,
             AttemptHistory attempts,
-            Set<Long> inflight) {
+            Set<Long> inflight,
+            Predicate<String> heldBack) {
+        this.heldBack = heldBack;
         this.queue = queue;
         this.loop = loop;
         this.wakeUp = wakeUp;
@@ -132,8 +139,13 @@ final class ParkedTopics {
         return fetched > 0 || !parked.values().stream().allMatch(Parked::awaitsInterval);
     }
 
-    void intervalChanged() {
-        List.copyOf(parked.values()).forEach(Parked::intervalChanged);
+    /** Ends all back-offs. A topic interval that has not passed begins a new delay. */
+    void endDelays() {
+        List.copyOf(parked.values()).forEach(Parked::endDelay);
+    }
+
+    void resumeHeldBack() {
+        parked.values().stream().filter(topic -> topic.awaitsFormer).toList().forEach(Parked::resume);
     }
 
     /** The next message of a resumed topic, or null. */
@@ -169,7 +181,7 @@ final class ParkedTopics {
         if (!attempts.isSuspect(message.offset())) {
             nanos = Math.max(nanos, untilRetainable(message));
         }
-        boolean waits = nanos > 0 || attempts.hangUps().containsKey(topic);
+        boolean waits = nanos > 0 || attempts.hangUps().containsKey(topic) || heldBack.test(topic);
         if (waits) {
             park(message, Duration.ofNanos(Math.max(0, nanos)));
         }
@@ -301,6 +313,7 @@ final class ParkedTopics {
 
         private final Runnable turn = this::takeTurn;
         private boolean hasTurn;
+        private boolean awaitsFormer;
         private int round;
         private int batch = 1;
 
@@ -367,8 +380,8 @@ final class ParkedTopics {
             return timer != null && forInterval;
         }
 
-        void intervalChanged() {
-            if (timer != null && forInterval) {
+        void endDelay() {
+            if (timer != null) {
                 timer.cancel(false);
                 wakeUp();
             }
@@ -406,6 +419,10 @@ final class ParkedTopics {
             keepLast();
             long nanos = untilInterval(topic);
             HangUp hangUp = attempts.hangUps().get(topic);
+            awaitsFormer = heldBack.test(topic);
+            if (awaitsFormer) {
+                return;
+            }
             if (waiting.isEmpty() && deferredFrom != NOT_DEFERRED) {
                 recallable.add(this);
             } else if (waiting.isEmpty()) {

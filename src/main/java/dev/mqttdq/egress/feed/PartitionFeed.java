@@ -53,6 +53,7 @@ public final class PartitionFeed {
     private final PartitionQueue queue;
     private final EventLoop loop;
     private final Runnable wakeUp;
+    private final Supplier<BridgeSettings> settings;
     private final ReadAheadMemory memory;
     private final ParkedTopics parked;
     private final AttemptHistory attempts = new AttemptHistory();
@@ -76,6 +77,8 @@ public final class PartitionFeed {
     /** From a rewind with messages until the next read. The store counts them as dispatched until it has rewound. */
     private boolean requeued;
 
+    private List<FormerPartition> predecessors = List.of();
+
     private boolean polling;
     private boolean recalling;
     private int generation;
@@ -86,8 +89,38 @@ public final class PartitionFeed {
         this.queue = queue;
         this.loop = loop;
         this.wakeUp = wakeUp;
+        this.settings = settings;
         memory = new ReadAheadMemory(share, () -> settings.get().bufferPoolSize(), loop, wakeUp);
-        parked = new ParkedTopics(queue, loop, wakeUp, settings, memory, attempts, inflight);
+        parked = new ParkedTopics(queue, loop, wakeUp, settings, memory, attempts, inflight, this::isHeldBack);
+    }
+
+    /** Makes each topic wait for its messages in these partitions. Call it before the first read. */
+    PartitionFeed following(List<FormerPartition> former) {
+        predecessors = former;
+        return this;
+    }
+
+    void predecessorsChanged() {
+        predecessors =
+                predecessors.stream().filter(former -> !former.hasEnded()).toList();
+        parked.resumeHeldBack();
+    }
+
+    private boolean isHeldBack(String topic) {
+        return !predecessors.isEmpty() && predecessors.stream().anyMatch(former -> former.holds(topic));
+    }
+
+    /** Whether every topic is held back, so that reading is useless. */
+    private boolean awaitsPredecessors() {
+        return !predecessors.isEmpty() && !predecessors.stream().allMatch(FormerPartition::isListed);
+    }
+
+    /** Batches keep the order of a whole partition, so a topic that is held back stops it. */
+    private boolean isHeadHeldBack() {
+        return !predecessors.isEmpty()
+                && settings.get().batch().isEnabled()
+                && !readAhead.isEmpty()
+                && isHeldBack(readAhead.element().message().topic());
     }
 
     /** Messages read but not sent. */
@@ -104,6 +137,14 @@ public final class PartitionFeed {
         return stored.buffered() > 0 || (requeued && stored.dispatched() > 0);
     }
 
+    /** Whether any message could be sent now. After a rewind, it cannot tell which ones will be parked again. */
+    public boolean hasUnparked() {
+        PartitionSnapshot stored = queue.snapshot();
+        return hasNext()
+                || (!awaitsPredecessors()
+                        && (stored.buffered() > stored.deferred() || (requeued && stored.dispatched() > 0)));
+    }
+
     /** Whether every message within reach is parked. */
     public boolean isExhausted() {
         PartitionSnapshot stored = queue.snapshot();
@@ -116,13 +157,15 @@ public final class PartitionFeed {
         return parked.waiting() >= MAX_HELD_BACK || (stored.deferred() > 0 && stored.gaps() >= MAX_GAPS);
     }
 
-    /** Applies a changed {@code topic_interval_ms}. */
-    public void intervalChanged() {
-        parked.intervalChanged();
+    /** The change may have corrected the cause of a rejection, or shortened {@code topic_interval_ms}. */
+    public void settingsChanged() {
+        rejections.clear();
+        attempts.endBackOffs(loop.nanoTime());
+        parked.endDelays();
     }
 
     public boolean hasNext() {
-        return parked.hasReady() || !readAhead.isEmpty();
+        return parked.hasReady() || (!readAhead.isEmpty() && !isHeadHeldBack());
     }
 
     /** Reads ahead if less than a batch is ready and memory allows. */
@@ -140,7 +183,7 @@ public final class PartitionFeed {
     }
 
     private void poll(int batch, long room) {
-        if (polling || recalling || room <= 0 || readAhead.size() >= batch || isFull()) {
+        if (polling || recalling || room <= 0 || readAhead.size() >= batch || isFull() || awaitsPredecessors()) {
             return;
         }
         polling = true;
@@ -186,7 +229,7 @@ public final class PartitionFeed {
     /** The next message that may be sent, or null. The caller must send or settle it. */
     public @Nullable StoredMessage next() {
         StoredMessage message = parked.poll();
-        if (message == null) {
+        if (message == null && !isHeadHeldBack()) {
             while ((message = readAhead.poll()) != null && parked.parkIfBlocked(message)) {
                 attempts.clearSuspect(message.offset());
             }
@@ -208,6 +251,17 @@ public final class PartitionFeed {
         parked.endTurn(message.message().topic());
     }
 
+    /** Whether the message is a suspect whose topic has not hung up. */
+    public boolean isUntestedSuspect(StoredMessage message) {
+        return attempts.hasSuspects() && attempts.isSuspect(message.offset()) && hangUp(message) == null;
+    }
+
+    /** Parks the topic of a message that was not sent, as if it had hung up. */
+    public void parkSuspect(StoredMessage message, HangUp untested) {
+        hungUp(message, untested);
+        park(message, Duration.ZERO);
+    }
+
     /** The remote has responded to the message. Returns the hang-up that this ends, or null. */
     public @Nullable HangUp responded(StoredMessage message) {
         return attempts.hangUps().remove(message.message().topic());
@@ -217,7 +271,7 @@ public final class PartitionFeed {
         return attempts.hangUps().values();
     }
 
-    /** The parked topics that wait for the {@code HangUpPolicy}. Running a key resumes its topic. */
+    /** The parked topics that wait for the {@code RetryTurns}. Running a key resumes its topic. */
     public Map<Runnable, HangUp> awaitingTurn() {
         return parked.awaitingTurn();
     }

@@ -1,7 +1,9 @@
 package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.store.PartitionQueue;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -9,22 +11,35 @@ import java.util.function.Predicate;
 /** The partitions of one connector, served round-robin. Belongs to the connector's loop. */
 public final class PartitionFeeds {
 
-    private final Function<PartitionQueue, PartitionFeed> factory;
-    private List<PartitionFeed> feeds = List.of();
+    /** @param predecessors the partitions of earlier generations, which this one must not overtake on any topic */
+    public record Source(PartitionQueue queue, List<FormerPartition> predecessors, BooleanSupplier isDeleted) {}
+
+    private final List<Source> sources;
+    private List<PartitionFeed> feeds;
     private int turn;
 
-    public PartitionFeeds(List<PartitionQueue> partitions, Function<PartitionQueue, PartitionFeed> factory) {
-        this.factory = factory;
-        replace(partitions);
+    public PartitionFeeds(List<Source> partitions, Function<PartitionQueue, PartitionFeed> factory) {
+        sources = new ArrayList<>(partitions);
+        feeds = partitions.stream()
+                .map(source -> factory.apply(source.queue).following(source.predecessors))
+                .toList();
     }
 
-    public void replace(List<PartitionQueue> partitions) {
-        feeds.forEach(PartitionFeed::close);
-        feeds = partitions.stream().map(factory).toList();
-        turn = 0;
+    /** Removes the feeds of deleted partitions, and resumes the topics that are no longer held back. */
+    public void formerPartitionsChanged() {
+        List<PartitionFeed> remaining = new ArrayList<>(feeds);
+        for (int index = sources.size() - 1; index >= 0; index--) {
+            if (sources.get(index).isDeleted.getAsBoolean()) {
+                sources.remove(index);
+                remaining.remove(index).close();
+                turn = 0;
+            }
+        }
+        feeds = List.copyOf(remaining);
+        feeds.forEach(PartitionFeed::predecessorsChanged);
     }
 
-    /** A new list after each {@link #replace}. */
+    /** A new list after a feed is removed. */
     public List<PartitionFeed> all() {
         return feeds;
     }

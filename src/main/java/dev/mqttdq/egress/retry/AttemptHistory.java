@@ -49,6 +49,10 @@ public final class AttemptHistory {
         byOffset.put(offset, new Failures(of(offset).attempts + 1, 0, notBefore));
     }
 
+    public void endBackOffs(long now) {
+        byOffset.replaceAll((offset, failures) -> new Failures(failures.attempts, failures.closes, now));
+    }
+
     /** The message was alone in flight at a close. */
     public void countAttempt(long offset) {
         Failures earlier = of(offset);

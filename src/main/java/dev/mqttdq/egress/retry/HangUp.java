@@ -5,21 +5,49 @@ import java.util.Comparator;
 /**
  * The history of a message that was alone in flight when its connection ended. Times are monotonic.
  *
- * @param count of the consecutive hang-ups on its topic; 0 once it is dead-lettered
- * @param sinceNanos when its {@code hang_up_timeout_s} began
+ * @param count the consecutive hang-ups on its topic; 0 once it is dead-lettered, and before it is first sent alone
  * @param byRemote false if the last one was a timeout
  * @param description for the status
  */
 public record HangUp(
         long offset,
         int count,
-        long sinceNanos,
+        Evidence evidence,
         long lastNanos,
         long retryAtNanos,
         boolean byRemote,
         String description) {
+
     /** A message that a network fault has hit once does not wait for those that always fail. */
-    public static final Comparator<HangUp> RETRY_ORDER = Comparator.<HangUp, Boolean>comparing(
-                    hangUp -> hangUp.count != 1)
+    public static final Comparator<HangUp> RETRY_ORDER = Comparator.<HangUp>comparingInt(
+                    hangUp -> Math.min(hangUp.count, 2))
             .thenComparing((one, other) -> Long.signum(one.retryAtNanos - other.retryAtNanos));
+
+    /**
+     * @param failingNanos the time that counts toward {@code hang_up_timeout_s}
+     * @param clockNanos the clock of the timeouts at the last hang-up
+     * @param attempts the lone attempts that the peer has closed
+     */
+    public record Evidence(long firstNanos, long failingNanos, long clockNanos, int attempts) {
+
+        /** A timeout says nothing about the message, so only the time between two closes by the peer counts. */
+        Evidence plus(boolean byRemote, boolean earlierByRemote, long clock) {
+            long added = byRemote && earlierByRemote ? Math.max(0, clock - clockNanos) : 0;
+            return new Evidence(firstNanos, failingNanos + added, clock, byRemote ? attempts + 1 : attempts);
+        }
+    }
+
+    /** For a suspect that has to wait for its first lone attempt, because the connect budget is used up. */
+    public static HangUp untested(long offset, String description, long now) {
+        return new HangUp(offset, 0, new Evidence(now, 0, 0, 0), now, now, false, description);
+    }
+
+    public boolean isUntested() {
+        return count == 0 && evidence.attempts == 0;
+    }
+
+    /** For a result of {@link HangUpEvidence#hungUp}: whether the message becomes a dead letter. */
+    public boolean isConclusive() {
+        return count == 0;
+    }
 }

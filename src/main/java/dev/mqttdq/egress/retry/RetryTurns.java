@@ -1,6 +1,5 @@
 package dev.mqttdq.egress.retry;
 
-import dev.mqttdq.loop.BackOff;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -16,10 +15,8 @@ public final class RetryTurns {
     private static final long MIN_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
     private static final long MAX_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /** The delays grow by these steps with each hang-up, while the remote accepts nothing. */
+    /** The interval grows by this step with each hang-up, while the remote accepts nothing. */
     private static final long RETRY_STEP_NANOS = Duration.ofMillis(100).toNanos();
-
-    private static final long RECONNECT_STEP_NANOS = Duration.ofMillis(5).toNanos();
 
     /** The senders that have a retry due, in the order of their turns. */
     private final Set<Object> waiting = new LinkedHashSet<>();
@@ -85,9 +82,13 @@ public final class RetryTurns {
         nextTurnNanos = now;
     }
 
-    synchronized void hungUp(boolean wasRetry, long now) {
+    /** @param earlier the topic's previous hang-up; null for none */
+    synchronized void hungUp(@Nullable HangUp earlier, long now) {
         hangUpsInARow++;
-        if (wasRetry) {
+        if (earlier != null && earlier.isUntested()) {
+            // Healthy topics may be among the untested ones, so only the connect budget paces those.
+            endTurn(now);
+        } else if (earlier != null) {
             postpone(now);
         }
     }
@@ -96,18 +97,12 @@ public final class RetryTurns {
         hangUpsInARow = 0;
     }
 
-    /** Other topics wait for the connection, so this replaces its back-off after a hang-up. */
-    public synchronized Duration reconnectDelay() {
-        long shortest = BackOff.RECONNECT.toNanos() * (hangUpsInARow <= BackOff.QUICK_RECONNECTS ? 1 : 2);
-        return Duration.ofNanos(Math.min(MIN_INTERVAL_NANOS, Math.max(shortest, hangUpsInARow * RECONNECT_STEP_NANOS)));
-    }
-
     /** The number of parked topics has changed by this much. */
     public synchronized void countParked(int change) {
         parkedTopics += change;
     }
 
-    synchronized int parkedTopics() {
+    public synchronized int parkedTopics() {
         return parkedTopics;
     }
 }

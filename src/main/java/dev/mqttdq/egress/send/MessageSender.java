@@ -4,11 +4,12 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.retry.HangUp;
-import dev.mqttdq.egress.retry.HangUpPolicy;
-import dev.mqttdq.egress.retry.HangUpPolicy.Suspicion;
+import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
+import dev.mqttdq.egress.retry.PublishFailure.Kind;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.PublishingConnection;
+import dev.mqttdq.mqtt.client.ClosePolicy.Action;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
@@ -26,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends each message as a packet of its own. Messages that the {@link HangUpPolicy} suspects are sent one at a time.
+ * Sends each message as a packet of its own. Messages that the {@code ClosePolicy} suspects are sent one at a time.
  * A suspect that is alone at a close parks its topic, and is retried alone in its turn.
  */
 public final class MessageSender extends Sender<Delivery> {
@@ -107,7 +108,7 @@ public final class MessageSender extends Sender<Delivery> {
         nextTurnCheckNanos = now() + TURN_CHECK_NANOS;
         Map<Runnable, HangUp> parked = new LinkedHashMap<>();
         // A turn that cannot be used now would add to a later one.
-        if (!isRestricted()) {
+        if (!isRestricted() && feeds.any(feed -> !feed.awaitingTurn().isEmpty()) && canAffordHangUp()) {
             feeds.forEach(feed -> parked.putAll(feed.awaitingTurn()));
         }
         Runnable resume = turns.nextRetry(this, parked, now());
@@ -145,44 +146,46 @@ public final class MessageSender extends Sender<Delivery> {
     }
 
     @Override
-    protected int countClose() {
+    public int countClose() {
         return feeds.all().stream().mapToInt(PartitionFeed::countClose).max().orElse(0);
     }
 
     @Override
-    public boolean interrupt(RemoteException reason) {
-        connected = false;
-        if (wasAlone(reason)) {
-            Delivery alone = inflight.iterator().next();
-            if (retry != null || suspicion == Suspicion.SUSPECTED) {
-                park(alone, reason);
-                return true;
-            }
-            alone.complete(new PublishFailure(PublishFailure.Kind.INTERRUPTED_ALONE, reason));
-        }
-        // The search for a poison message must not wait for the back-off of earlier closes.
-        boolean beginsSearch = suspicion == Suspicion.SUSPECTED && !isRestricted();
-        if (suspicion == Suspicion.SUSPECTED) {
-            interruptedAmongOthers |= inflight.size() == 1;
-            feeds.forEach(PartitionFeed::suspectInflight);
-        } else if (suspicion == Suspicion.TRANSIENT) {
-            feeds.forEach(PartitionFeed::clearSuspects);
-        }
-        requeue(reason);
-        return beginsSearch;
+    protected InFlight lonePacket() {
+        return retry == null ? InFlight.ALONE : InFlight.RETRY;
     }
 
-    /** As after a rejection, the partitions are not rewound: each retry would read the parked backlog again. */
-    private void park(Delivery alone, RemoteException reason) {
-        StoredMessage message = alone.message;
-        HangUpPolicy.Decision decision = hungUp(new HangUpPolicy.Attempt(
-                message.offset(),
+    @Override
+    public boolean recordHangUp(RemoteException reason) {
+        Delivery alone = inflight.iterator().next();
+        HangUp hangUp = hungUp(new HangUpEvidence.Attempt(
+                alone.message.offset(),
                 alone.publish(),
-                alone.feed.hangUp(message),
+                alone.sentAtNanos(),
+                alone.feed.hangUp(alone.message),
                 reason,
                 ReasonCodes.namesDefect(reason.code())));
-        alone.feed.hungUp(message, decision.hangUp());
-        alone.complete(new PublishFailure(decision.kind(), reason));
+        alone.feed.hungUp(alone.message, hangUp);
+        return hangUp.isConclusive();
+    }
+
+    @Override
+    protected void interrupt(RemoteException reason, Action action) {
+        connected = false;
+        if (wasAlone(reason)) {
+            Kind kind = action == Action.DEAD_LETTER ? Kind.POISON : Kind.INTERRUPTED_ALONE;
+            inflight.iterator().next().complete(new PublishFailure(kind, reason));
+        }
+        if (action == Action.SEND_SINGLY) {
+            interruptedAmongOthers |= inflight.size() == 1;
+            feeds.forEach(PartitionFeed::suspectInflight);
+        } else if (action == Action.RESEND_UNSUSPECTED) {
+            feeds.forEach(PartitionFeed::clearSuspects);
+        }
+        // As after a rejection, parking does not rewind: each retry would read the parked backlog again.
+        if (action != Action.PARK && action != Action.DEAD_LETTER) {
+            requeue(reason);
+        }
     }
 
     /** Whether sending cannot continue before the written QoS 0 messages are settled. */
@@ -228,6 +231,12 @@ public final class MessageSender extends Sender<Delivery> {
         StoredMessage stored = feed.hasNext() && flow.acquire(now) ? feed.next() : null;
         if (stored == null) {
             return false;
+        }
+        if (feed.isUntestedSuspect(stored) && !hasFewParkedTopics() && !canAffordHangUp()) {
+            // Its topic waits for the connect budget, so that the others need not.
+            feed.parkSuspect(stored, HangUp.untested(stored.offset(), RESTRICTED.text(), now));
+            pump.runSoon();
+            return true;
         }
         Outgoing outgoing = outgoing(stored, connection);
         if (outgoing instanceof Outgoing.Impossible impossible) {

@@ -13,8 +13,7 @@ import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.InflightWindow;
 import dev.mqttdq.egress.flow.LinkShare;
 import dev.mqttdq.egress.retry.HangUp;
-import dev.mqttdq.egress.retry.HangUpPolicy;
-import dev.mqttdq.egress.retry.HangUpPolicy.Suspicion;
+import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.RetryPolicy;
 import dev.mqttdq.egress.retry.RetryTurns;
@@ -24,6 +23,9 @@ import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
+import dev.mqttdq.mqtt.client.ClosePolicy;
+import dev.mqttdq.mqtt.client.ClosePolicy.Action;
+import dev.mqttdq.mqtt.client.Workload;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -42,18 +44,29 @@ import org.springframework.messaging.support.GenericMessage;
  *
  * <p>Belongs to the connector's loop. Any thread may call {@link #flowStats} and {@link #lastProgressNanos}.
  */
-public abstract class Sender<T extends Transmission> {
+public abstract class Sender<T extends Transmission> implements Workload {
+
+    /** The connector, as its sender sees it. */
+    public interface Owner {
+
+        /** The remote has accepted or rejected a packet. */
+        void remoteResponded();
+
+        boolean suspendSession();
+
+        boolean canAffordHangUp();
+    }
 
     /**
      * The parts of a connector that its sender works with.
      *
      * @param pump calls {@link #send}
-     * @param onResponse runs when the remote has accepted or rejected a packet
      */
     public record Parts(
-            ConnectorContext context, EventLoop loop, PartitionFeeds feeds, CoalescedTask pump, Runnable onResponse) {}
+            ConnectorContext context, EventLoop loop, PartitionFeeds feeds, CoalescedTask pump, Owner owner) {}
 
-    private static final int UNRELATED_CLOSES_PER_COUNT = 3;
+    /** Finding a topic costs up to six connects, so beyond this many the search is paced by the connect budget. */
+    private static final int FEW_PARKED_TOPICS = 10;
 
     private static final DeliveryProblem TRANSIENT_CLOSES = new DeliveryProblem(
             DeliveryProblem.Cause.RATE_LIMITED,
@@ -66,9 +79,9 @@ public abstract class Sender<T extends Transmission> {
     protected final InflightWindow window;
     protected final LinkShare link;
     protected final FlowControl flow;
-    protected final HangUpPolicy hangUps;
+    protected final HangUpEvidence hangUps;
     protected final RetryTurns turns;
-    private final Runnable onResponse;
+    private final Owner owner;
     private final AckTimeout ackTimeout;
     private final BackOff retryDelays;
     private final DeliveryOutcomes outcomes;
@@ -78,13 +91,13 @@ public abstract class Sender<T extends Transmission> {
 
     protected BridgeSettings settings;
     protected Connack limits = Connack.UNLIMITED;
-    /** Of the last close. It ends with a response. */
-    protected Suspicion suspicion = Suspicion.NONE;
+    /** The verdict on the last close. Reset when the remote responds. */
+    private Action lastAction = Action.RESEND;
+
+    /** Whether the settings have changed since the last close, so that a retry is likely to succeed. */
+    private boolean reconfigured;
 
     private int parkedTopics;
-    private int unrelatedCloses;
-    /** Since the last response or suspicion. */
-    private int closesInARow;
 
     private boolean retryFailed;
     private @Nullable DeliveryProblem hangUpProblem;
@@ -100,7 +113,7 @@ public abstract class Sender<T extends Transmission> {
         turns = hangUps.turns();
         feeds = parts.feeds();
         pump = parts.pump();
-        onResponse = parts.onResponse();
+        owner = parts.owner();
         this.settings = settings;
         window = new InflightWindow(settings.maxInflight());
         link = context.sending().links().join(settings);
@@ -139,9 +152,14 @@ public abstract class Sender<T extends Transmission> {
         return inflight.isEmpty() && inflightMessages() == 0;
     }
 
-    /** Whether any message is in flight or waits for the remote. */
-    public final boolean hasMessages() {
+    /** Whether any message is in flight or waits for the remote, parked or not. */
+    protected final boolean isBehind() {
         return !isIdle() || feeds.any(PartitionFeed::isBehind) || isBacklogged();
+    }
+
+    @Override
+    public final boolean hasMessages() {
+        return !isIdle() || feeds.any(PartitionFeed::hasUnparked) || isBacklogged();
     }
 
     public final boolean hasQos2Inflight() {
@@ -154,15 +172,11 @@ public abstract class Sender<T extends Transmission> {
     /** Of the topics, or with batches the partitions, that are parked. Forgets those whose message is gone. */
     protected abstract Collection<HangUp> parkedHangUps();
 
-    /**
-     * Fails the packets that were in flight at the end of a connection.
-     *
-     * @return whether the search for a poison message has advanced, so that {@link RetryTurns} paces the reconnect
-     */
-    public abstract boolean interrupt(RemoteException reason);
+    /** Fails the packets that were in flight at the end of a connection, as the {@link ClosePolicy} has decided. */
+    protected abstract void interrupt(RemoteException reason, Action action);
 
-    /** Counts a close against the messages in flight, and returns their highest count. */
-    protected abstract int countClose();
+    /** Describes the one packet in flight, which was alone on its connection. */
+    protected abstract InFlight lonePacket();
 
     /** Whether the connection ended for no known reason, with one packet of this sender and nothing else in flight. */
     protected final boolean wasAlone(RemoteException reason) {
@@ -172,33 +186,40 @@ public abstract class Sender<T extends Transmission> {
                 && (facts == null ? reason.isTimeout() : facts.hadOneOwnPublish());
     }
 
-    /** Whether a packet of this sender can have ended the connection. */
-    private static boolean mayBeOwnFault(RemoteException reason) {
-        Disconnect facts = reason.disconnect();
-        return !reason.isOwnReconnect() && !reason.isBrokerFault() && (facts == null || facts.ownPublishes() > 0);
+    @Override
+    public final boolean isTooEarlyForReaction() {
+        return inflight.stream()
+                .allMatch(packet -> packet.hasPubrec() || link.isBelowRoundTrip(now() - packet.sentAtNanos()));
     }
 
-    /**
-     * A close is no reaction to a packet that is younger than a round trip, or that has its PUBREC. Some such closes still
-     * count, because a nearer proxy may be closing on the message, or the remote on its PUBREL.
-     */
-    private boolean skipUnrelatedClose(RemoteException reason) {
-        boolean mayBeReaction = inflight.stream()
-                .anyMatch(packet -> !packet.hasPubrec() && !link.isBelowRoundTrip(now() - packet.sentAtNanos()));
-        if (mayBeReaction || reason.code() != 0 || reason.isTimeout()) {
-            return false;
-        }
-        unrelatedCloses = (unrelatedCloses + 1) % UNRELATED_CLOSES_PER_COUNT;
-        return unrelatedCloses != 0;
+    @Override
+    public final boolean hasRecentRecovery() {
+        return hangUps.hasRecentRecovery(now());
     }
 
-    protected final HangUpPolicy.Decision hungUp(HangUpPolicy.Attempt attempt) {
-        retryFailed = attempt.earlier() != null;
+    @Override
+    public final boolean hasFewParkedTopics() {
+        return turns.parkedTopics() < FEW_PARKED_TOPICS;
+    }
+
+    @Override
+    public final boolean suspendSession() {
+        return owner.suspendSession();
+    }
+
+    /** Whether a suspect or a retry may be sent now. */
+    protected final boolean canAffordHangUp() {
+        return reconfigured || owner.canAffordHangUp();
+    }
+
+    protected final HangUp hungUp(HangUpEvidence.Attempt attempt) {
+        HangUp earlier = attempt.earlier();
+        retryFailed = earlier != null && !earlier.isUntested();
         return hangUps.hungUp(
                 attempt, settings.hangUpTimeout(), settings.queue().deadLetterBytes() > 0, now());
     }
 
-    /** Updates the policy and the status. Call it periodically, and after a disconnect. */
+    /** Updates the retry pacing and the status. Call it periodically, and after a disconnect. */
     public final void sampleHangUps() {
         Collection<HangUp> parked = parkedHangUps();
         turns.countParked(parked.size() - parkedTopics);
@@ -211,7 +232,7 @@ public abstract class Sender<T extends Transmission> {
 
     /** How closed connections are delaying messages; null if they are not. */
     public @Nullable DeliveryProblem closeProblem() {
-        return hangUpProblem == null && suspicion == Suspicion.TRANSIENT && hasMessages()
+        return hangUpProblem == null && lastAction == Action.RESEND_UNSUSPECTED && isBehind()
                 ? TRANSIENT_CLOSES
                 : hangUpProblem;
     }
@@ -221,8 +242,9 @@ public abstract class Sender<T extends Transmission> {
 
     public void reconfigure(BridgeSettings settings) {
         this.settings = settings;
+        reconfigured = true;
         turns.release(now());
-        feeds.forEach(PartitionFeed::intervalChanged);
+        feeds.forEach(PartitionFeed::settingsChanged);
     }
 
     /** @param moved whether the connector only changed between its own and the shared connection to the same server */
@@ -239,17 +261,12 @@ public abstract class Sender<T extends Transmission> {
         }
     }
 
-    /**
-     * Counts the retries that a disconnect causes. The packets stay in flight until {@link #requeue} or {@link #resume}.
-     *
-     * @return whether a close without a reason code, or a timeout, interrupted packets and raised no suspicion. That can
-     *     happen only a limited number of times in a row, so the reconnect needs no back-off.
-     */
-    public final boolean disconnected(RemoteException reason) {
+    /** Counts the retries that a close causes. The packets stay in flight until {@link #disconnected}. */
+    @Override
+    public final InFlight interrupted(RemoteException reason) {
         hangUps.closed(reason, now());
         turns.leave(this);
-        boolean mayBeCausedByPacket = !inflight.isEmpty() && mayBeOwnFault(reason);
-        suspicion = mayBeCausedByPacket && !skipUnrelatedClose(reason) ? judgeClose(reason) : Suspicion.NONE;
+        reconfigured = false;
         outcomes.countRetries(
                 reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, inflightMessages());
         if (reason.isTimeout()) {
@@ -258,29 +275,17 @@ public abstract class Sender<T extends Transmission> {
                     .max()
                     .ifPresent(ackTimeout::timedOut);
         }
-        return mayBeCausedByPacket && suspicion == Suspicion.NONE && reason.code() == 0;
+        if (inflight.isEmpty()) {
+            return InFlight.NONE;
+        }
+        return wasAlone(reason) ? lonePacket() : InFlight.SEVERAL;
     }
 
-    private Suspicion judgeClose(RemoteException reason) {
-        int closes = countClose();
-        // Bounds the quick reconnects if partitions take turns in the window, so that no message collects the closes.
-        if (++closesInARow >= BackOff.QUICK_RECONNECTS) {
-            closes = Disconnect.CLOSES_FOR_SUSPICION;
+    public final void disconnected(RemoteException reason, Action action) {
+        lastAction = action;
+        if (action != Action.RESUME) {
+            interrupt(reason, action);
         }
-        Suspicion result = hangUps.suspicion(closes, reason, now());
-        if (result == Suspicion.SUSPECTED) {
-            closesInARow = 0;
-        }
-        return result;
-    }
-
-    /** Returns true once, when the last close was taken as transient and the next one would not be. */
-    public final boolean endTransientCloses() {
-        boolean ended = suspicion == Suspicion.TRANSIENT && !hangUps.areClosesTransient(now());
-        if (ended) {
-            suspicion = Suspicion.NONE;
-        }
-        return ended;
     }
 
     /** Fails all packets in flight, and reads the partitions again from their first unsettled messages. */
@@ -341,7 +346,7 @@ public abstract class Sender<T extends Transmission> {
     /** Waiting for messages, for an operator, or for a rate limit that other connectors use up is not a stall. Call it periodically. */
     public final void sampleProgress(boolean paused, boolean healthy) {
         boolean heldBack = paused || (flowStats.bottleneck() == Bottleneck.RATE_LIMIT && healthy);
-        if ((heldBack && isIdle()) || !hasMessages()) {
+        if ((heldBack && isIdle()) || !isBehind()) {
             progressed();
         }
     }
@@ -388,9 +393,8 @@ public abstract class Sender<T extends Transmission> {
             hangUps.accepted(packet.sentAtNanos());
         }
         if (isResponse(failure)) {
-            suspicion = Suspicion.NONE;
-            closesInARow = 0;
-            onResponse.run();
+            lastAction = Action.RESEND;
+            owner.remoteResponded();
             ackTimeout.acknowledged(packet.publish().payload().length, now() - packet.sentAtNanos());
         }
         pump.runSoon();

@@ -69,6 +69,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
                                 .negotiatingVersion(),
                         new BackOff(runtime.network().random()),
                         this)
+                .carrying(() -> inflight > 0 || !pending.isEmpty())
                 .guardedBy(runtime.lease());
         RenewedFiles.watch(source, runtime, session::reconnect);
     }
@@ -117,7 +118,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
                 rejection -> loop.execute(() -> {
                     if (open.equals(connection)) {
                         inflight--;
-                        session.proved();
+                        session.progressed();
                         if (rejection != null) {
                             monitor.receiptFailed(
                                     "a receipt for " + Printable.of(topic) + " was " + rejection.getMessage());
@@ -137,6 +138,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
     @Override
     public void disconnected(RemoteException reason) {
         connection = null;
+        inflight = 0;
     }
 
     void stop() {

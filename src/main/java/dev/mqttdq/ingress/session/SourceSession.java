@@ -36,6 +36,9 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     private static final Logger log = LoggerFactory.getLogger(SourceSession.class);
 
+    /** So many messages within the last two checks suggest that the broker has more. */
+    private static final int BACKLOG_ARRIVALS = 5;
+
     private final LocalSubscription subscription;
     private final SessionContext context;
     private final Intake intake;
@@ -52,6 +55,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private SessionPhase phase = SessionPhase.ACTIVE;
     private boolean started;
     private int disconnects;
+    private long arrivalsAtLastCheck;
+    private long arrivalsAtEarlierCheck;
 
     /** The checks that have found the current attempt without its outcome. */
     private int connectingSeconds;
@@ -87,6 +92,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                         source.isLocal() ? BackOff.ofLocalBroker(network.random()) : new BackOff(network.random()),
                         this,
                         messages)
+                .carrying(this::hasBacklogAtBroker)
                 .guardedBy(new ConnectGuard(context.runtime().lease(), grants));
     }
 
@@ -118,8 +124,22 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                 : source.sessionExpiry();
     }
 
+    /** A subscriber cannot see the broker's queue, so it goes by the rate of arrivals. */
+    private boolean hasBacklogAtBroker() {
+        return round != null && intake.arrivals() - arrivalsAtEarlierCheck >= BACKLOG_ARRIVALS;
+    }
+
     IngressState state() {
-        return state;
+        IngressState current = state;
+        String wait = supervisor.budgetWait();
+        return wait == null || current.connected() || current.problem() == null
+                ? current
+                : new IngressState(false, false, current.problem() + "; " + wait, current.presence());
+    }
+
+    /** Any thread may call it. */
+    public boolean waitsForBudget() {
+        return supervisor.budgetWait() != null;
     }
 
     /** Completes when the broker first grants the subscription. */
@@ -184,15 +204,15 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         supervisor.renew(reason);
     }
 
-    /** Ends a pending reconnect back-off. */
-    public void connectNow() {
-        supervisor.reconnectAfter(Duration.ZERO);
+    /** Another user has just connected to the source broker. */
+    public void brokerIsReachable() {
+        supervisor.brokerIsReachable();
     }
 
-    /** An acknowledged message shows that the connection works, which resets the back-off. */
+    /** An acknowledged message shows that the connection works. */
     public void acknowledgedOn(SubscribingConnection connection) {
         if (connection == connection()) {
-            supervisor.proved();
+            supervisor.progressed();
         }
     }
 
@@ -253,6 +273,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             ended();
             return;
         }
+        arrivalsAtEarlierCheck = arrivalsAtLastCheck;
         if (connack.sessionPresent()) {
             backlog.resumed(loop.nanoTime());
         }
@@ -271,6 +292,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     @Override
     public void disconnected(RemoteException reason) {
         disconnects++;
+        arrivalsAtLastCheck = intake.arrivals();
         backlog.disconnected(intake.arrivals());
         subscriber.disconnected(reason);
         grants.suspend();
@@ -340,6 +362,10 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     /** Updates the warnings. Call it once a second. */
     public void check() {
+        if (round != null) {
+            arrivalsAtEarlierCheck = arrivalsAtLastCheck;
+            arrivalsAtLastCheck = intake.arrivals();
+        }
         if (round != null && !subscription.source().isLocal()) {
             context.store()
                     .recordConnectionLimit(

@@ -208,7 +208,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
             // replaced.
             close();
         } else if (inFlight.remove(entry)) {
-            session.proved();
+            session.progressed();
             responsive();
             entry.complete(refusal == null);
             send();

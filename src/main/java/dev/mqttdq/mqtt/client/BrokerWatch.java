@@ -41,10 +41,16 @@ final class BrokerWatch implements ConnectionObserver {
         final MqttConnection connection;
         final ConnectionSettings settings;
         private final long startedAt;
+        private final ConnectBudget budget;
+
+        /** Whether a CONNECT may be in transit that the budget has not counted. */
+        private boolean uncharged;
+
         volatile @Nullable Long acceptedAtNanos;
         volatile @Nullable Disconnect end;
 
-        private Watched(MqttConnection connection, ConnectionSettings settings, long startedAt) {
+        private Watched(MqttConnection connection, ConnectionSettings settings, ConnectBudget budget, long startedAt) {
+            this.budget = budget;
             this.connection = connection;
             this.settings = settings;
             this.startedAt = startedAt;
@@ -56,6 +62,11 @@ final class BrokerWatch implements ConnectionObserver {
     private final LongSupplier nanoTime;
     private final LoginLimit loginLimit;
     private final ConnectThrottle throttle = new ConnectThrottle();
+    private final Ban ban = new Ban();
+
+    /** By client ID, or by the name of a connection whose ID is that of the user who opens it. */
+    private final Map<String, ConnectBudget> budgets = new HashMap<>();
+
     private final List<CloseDiagnosis.Close> closes = new ArrayList<>();
 
     /** By client ID. */
@@ -73,6 +84,9 @@ final class BrokerWatch implements ConnectionObserver {
     private final Set<MqttConnection> ignoringPings = new HashSet<>();
     private int unconfirmed;
 
+    /** The settings at the last ban; null if there was none. */
+    private @Nullable BrokerSettings banning;
+
     BrokerWatch(BrokerSettings broker, Network.IoThread ioThread, RandomGenerator random) {
         key = broker.key();
         called = broker.called();
@@ -88,6 +102,45 @@ final class BrokerWatch implements ConnectionObserver {
         return loginLimit;
     }
 
+    /** The budget of the connection that {@link Network} gives to a user with these settings. */
+    synchronized ConnectBudget budget(ConnectionSettings settings) {
+        String name = connectionName(settings);
+        long now = nanoTime.getAsLong();
+        if (!budgets.containsKey(name)) {
+            budgets.values().removeIf(budget -> budget.isUnused(now));
+        }
+        return budgets.computeIfAbsent(name, any -> new ConnectBudget(ban, now));
+    }
+
+    private String connectionName(ConnectionSettings settings) {
+        BrokerSettings broker = settings.broker();
+        if (broker.link().clientid() != null) {
+            return broker.link().clientid();
+        }
+        if (!settings.receiving() && loginLimit.appliesTo(broker)) {
+            ConnectionSettings source = loginLimit.sourceSessionFor(settings);
+            return source == null ? "\0only" : source.clientId();
+        }
+        int pooled = Network.pooledIndex(settings);
+        return pooled < 0 ? settings.clientId() : "\0" + pooled;
+    }
+
+    /** Counts a CONNECT beside the supervised ones, and returns true, unless the hard limit forbids it now. */
+    boolean tryConnect(ConnectionSettings settings) {
+        ConnectBudget budget = budget(settings);
+        long now = nanoTime.getAsLong();
+        boolean allowed = budget.untilAllowed(settings.broker(), now).isZero();
+        if (allowed) {
+            budget.count(now);
+        }
+        return allowed;
+    }
+
+    /** Attributes a refusal of the credentials to a ban while there seems to be one. */
+    RemoteException explain(RemoteException reason) {
+        return reason.refusesCredentials() && ban.isActive(nanoTime.getAsLong()) ? reason.asPossibleBan() : reason;
+    }
+
     ConnectionSettings observing(ConnectionSettings settings) {
         return settings.with(settings.options().withObserver(this));
     }
@@ -98,7 +151,28 @@ final class BrokerWatch implements ConnectionObserver {
 
     @Override
     public synchronized void connecting(MqttConnection connection, ConnectionSettings settings) {
-        connections.put(connection, new Watched(connection, settings, nanoTime.getAsLong()));
+        ConnectBudget budget = budget(settings);
+        budget.opening();
+        connections.put(connection, new Watched(connection, settings, budget, nanoTime.getAsLong()));
+    }
+
+    @Override
+    public synchronized Duration untilAllowed(MqttConnection connection, boolean reopening) {
+        Watched watched = of(connection);
+        long now = nanoTime.getAsLong();
+        if (reopening) {
+            watched.budget.count(now);
+        }
+        Duration wait = watched.budget.untilAllowed(watched.settings.broker(), now);
+        watched.uncharged = wait.isZero();
+        return wait;
+    }
+
+    private void charge(Watched watched, boolean accepted) {
+        if (watched.uncharged) {
+            watched.uncharged = false;
+            watched.budget.charge(watched.settings.broker(), accepted, nanoTime.getAsLong());
+        }
     }
 
     @Override
@@ -106,6 +180,8 @@ final class BrokerWatch implements ConnectionObserver {
         Watched watched = of(connection);
         watched.acceptedAtNanos = nanoTime.getAsLong();
         throttle.opened(watched.settings.server());
+        charge(watched, true);
+        ban.accepted(watched.budget);
         if (!clientId.equals(watched.settings.clientId())) {
             substituteIds.put(connection, log(substituteIdWarning(watched.settings.clientId(), clientId)));
         }
@@ -114,7 +190,14 @@ final class BrokerWatch implements ConnectionObserver {
     @Override
     public synchronized void attemptFailed(MqttConnection connection, RemoteException reason, int sockets) {
         Watched watched = of(connection);
-        throttle.failed(watched.settings.server(), reason, sockets, watched.startedAt, nanoTime.getAsLong());
+        long now = nanoTime.getAsLong();
+        throttle.failed(watched.settings.server(), reason, sockets, watched.startedAt, now);
+        if (ban.refused(watched.budget, watched.budget.recentConnectsIfAccepted(now), reason, now)) {
+            banning = watched.settings.broker();
+            log(Objects.requireNonNull(ban.warning(banning, now)));
+        }
+        watched.uncharged &= !reason.isNotListening();
+        charge(watched, false);
     }
 
     @Override
@@ -147,6 +230,7 @@ final class BrokerWatch implements ConnectionObserver {
         long now = nanoTime.getAsLong();
         Watched watched = of(connection);
         watched.end = facts;
+        watched.budget.lost();
         if (closes.size() == MAX_CLOSES) {
             closes.remove(0);
         }
@@ -177,7 +261,12 @@ final class BrokerWatch implements ConnectionObserver {
         ignoringPings.remove(connection);
         substituteIds.remove(connection);
         Watched watched = connections.remove(connection);
-        if (watched != null && watched.acceptedAtNanos != null) {
+        if (watched == null) {
+            return;
+        }
+        charge(watched, false);
+        watched.budget.closed();
+        if (watched.acceptedAtNanos != null) {
             throttle.closed(watched.settings.server());
         }
     }
@@ -190,6 +279,10 @@ final class BrokerWatch implements ConnectionObserver {
         shown.values().forEach(diagnosis -> warnings.add(diagnosis.warning));
         if (loginLimit.isImposed() && warnings.stream().noneMatch(LinkWarning::losesIncoming)) {
             warnings.add(0, loginLimit.warning());
+        }
+        LinkWarning banned = banning == null ? null : ban.warning(banning, now);
+        if (banned != null) {
+            warnings.add(banned);
         }
         if (!ignoringPings.isEmpty() || unconfirmed >= UNCONFIRMED_FOR_QOS_1) {
             warnings.add(pingWarning());

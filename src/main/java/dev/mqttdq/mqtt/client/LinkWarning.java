@@ -8,6 +8,7 @@ package dev.mqttdq.mqtt.client;
  */
 public record LinkWarning(String kind, String message, String advice, boolean losesIncoming) {
     public static final String FREQUENT_DISCONNECTS = "frequent_disconnects";
+    public static final String BANNED = "banned";
 
     LinkWarning(String kind, String message, String advice) {
         this(kind, message, advice, false);

@@ -213,12 +213,33 @@ final class LoginLimit {
         after(capped(QUIET.multipliedBy(1L + inconclusiveChecks)), () -> {
             List<Watched> open =
                     logins().filter(login -> login.acceptedAtNanos != null).toList();
-            if (open.size() == 1) {
-                new Check(open.get(0), clientId).second.connect();
+            ConnectionSettings second = open.size() == 1 ? secondConnection(open.get(0).settings, clientId) : null;
+            if (second != null) {
+                // Outside this lock, because the watch calls this class under its own.
+                ioThread.schedule(Duration.ZERO, () -> openIfAllowed(open.get(0), second));
             } else {
                 endCheck(Result.UNKNOWN);
             }
         });
+    }
+
+    private static ConnectionSettings secondConnection(ConnectionSettings open, @Nullable String clientId) {
+        return open.withClientId(
+                        clientId == null || clientId.equals(open.clientId()) ? ServerProbe.clientId(open) : clientId)
+                .withWill(null)
+                .with(open.options().withMarker(null).withObserver(ConnectionObserver.NONE));
+    }
+
+    /** All users wait for a check, so it must not wait for the limit on connects. */
+    private void openIfAllowed(Watched first, ConnectionSettings second) {
+        boolean allowed = ioThread.watch(broker).tryConnect(second);
+        synchronized (this) {
+            if (allowed) {
+                new Check(first, second).second.connect();
+            } else {
+                endCheck(Result.UNKNOWN);
+            }
+        }
     }
 
     private static Duration capped(Duration wait) {
@@ -265,17 +286,9 @@ final class LoginLimit {
         private final BrokerConnection second;
         private boolean ended;
 
-        Check(Watched first, @Nullable String clientId) {
+        Check(Watched first, ConnectionSettings settings) {
             this.first = first;
-            ConnectionSettings open = first.settings;
-            second = ioThread.dedicated(
-                    open.withClientId(
-                                    clientId == null || clientId.equals(open.clientId())
-                                            ? ServerProbe.clientId(open)
-                                            : clientId)
-                            .withWill(null)
-                            .with(open.options().withMarker(null).withObserver(ConnectionObserver.NONE)),
-                    this);
+            second = ioThread.dedicated(settings, this);
         }
 
         @Override

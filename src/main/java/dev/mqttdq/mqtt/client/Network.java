@@ -236,12 +236,11 @@ public final class Network implements AutoCloseable {
                 return new SharedPublisher(
                         shared(List.of(broker.key(), settings.clientId())), settings, thread, listener);
             }
-            // Without an exact client ID, status messages keep a connection of their own for their will.
-            if (broker.connections() > 0 && settings.will() == null) {
-                // The IDs of a bridge differ in their last digit, which spreads them over the connections.
-                int index = Math.floorMod(settings.clientId().hashCode(), broker.connections());
+            int index = pooledIndex(settings);
+            if (index >= 0) {
                 return new SharedPublisher(shared(pooled(broker, index)), settings, thread, listener);
             }
+
             return dedicated(settings, listener);
         }
 
@@ -278,6 +277,18 @@ public final class Network implements AutoCloseable {
             }
             return dedicated(settings, listener);
         }
+    }
+
+    /** Which of the remote's shared {@code connections} a user gets; -1 for none. */
+    static int pooledIndex(ConnectionSettings settings) {
+        int connections = settings.broker().connections();
+        // Without an exact client ID, status messages keep a connection of their own for their will.
+        boolean pooled = connections > 0
+                && !settings.receiving()
+                && settings.will() == null
+                && !settings.options().has(ConnectionOptions.Feature.SHARE_CLIENT_ID);
+        // The IDs of a bridge differ in their last digit, which spreads them over the connections.
+        return pooled ? Math.floorMod(settings.clientId().hashCode(), connections) : -1;
     }
 
     /** The settings with which a publisher opens the connection of a subscriber's session. */

@@ -71,7 +71,9 @@ final class ServerProbe implements ConnectionListener<BrokerConnection> {
 
     void start() {
         timer = loop.schedule(intervalByAttempts.apply(attempts), () -> {
-            if (lease.problem() != null || ioThread.wouldEndSourceSession(settings.broker())) {
+            if (lease.problem() != null
+                    || ioThread.wouldEndSourceSession(settings.broker())
+                    || !ioThread.watch(settings.broker()).tryConnect(settings)) {
                 start();
                 return;
             }

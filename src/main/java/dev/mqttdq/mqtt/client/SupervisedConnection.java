@@ -1,14 +1,11 @@
 package dev.mqttdq.mqtt.client;
 
-import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.mqtt.ConnectionListener;
-import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.MqttConnection;
@@ -19,33 +16,25 @@ import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.Network.IoThread;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
-import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a connection to a broker: a new {@link MqttConnection} for each attempt, and a back-off between
- * attempts. Late events of a discarded connection are ignored.
+ * Keeps a connection to a broker, with a new {@link MqttConnection} for each attempt. Late events of a discarded
+ * connection are ignored. A reconnect waits for the delay of the {@link ClosePolicy}, then for the
+ * {@link ConnectBudget}, and, while a remote refuses all connections, for the {@link ConnectThrottle}.
  *
- * <p>An accepted connection is replaced after the shortest delay, unless the broker gave a reason of its own, such as a
- * quota. The back-off begins after {@link BackOff#QUICK_RECONNECTS} in a row that neither got an acknowledgement
- * ({@link #proved}) nor lived for a minute, so a broker that accepts and closes is not retried in a tight loop.
- * While a remote refuses all connections, a retry also waits for its turn at the {@link ConnectThrottle}.
- *
- * <p>Belongs to one {@link EventLoop}: all methods are to be called on it, and all listeners but one run there.
+ * <p>Belongs to one {@link EventLoop}, on which its listener runs. Any thread may call {@link #budgetWait}.
  */
 public final class SupervisedConnection {
 
@@ -68,17 +57,11 @@ public final class SupervisedConnection {
     }
 
     private static final Logger log = LoggerFactory.getLogger(SupervisedConnection.class);
-    private static final Duration PROVEN_AFTER = Duration.ofSeconds(60);
-
-    /** The local broker's maximum back-off, so that two clients with one ID do not displace each other faster. */
-    private static final Duration STABLE_AFTER = Duration.ofSeconds(10);
-    /** Keeps users that disagree on the settings, during a reload, from reconnecting in a tight loop. */
-    private static final Duration OWN_RECONNECT_DELAY = Duration.ofMillis(500);
-
-    /** About 4 s, because a quota needs time to refill. */
-    private static final int RATE_LIMIT_STEPS = 3;
+    /** How soon a wait ends early: for a new message, or because a shared connection is open again. */
+    private static final Duration POLL = Duration.ofMillis(250);
 
     private static final Duration CHECK_POLL = Duration.ofMillis(100);
+
     private static final Duration CONFLICT_VISIBLE = Duration.ofMillis(1_200);
 
     private final ConnectionLog changes;
@@ -90,31 +73,35 @@ public final class SupervisedConnection {
     private final BackOff backOff;
     private final Role<?> role;
 
-    private State state = State.STOPPED;
+    private ClosePolicy policy;
     private Lease lease = Lease.PERMANENT;
+    private Executor plannedReconnects = Runnable::run;
+
+    private State state = State.STOPPED;
     private int confirmations;
-    private @Nullable Attempt<?> attempt;
-    private @Nullable Future<?> timer;
-    private long connectedSince;
-    private int unprovenConnections;
-    private int failedAttempts;
     private int rotation;
-    /** That of the latest attempt's broker; null if its retries are not throttled. */
+    private @Nullable Future<?> timer;
+
+    // Of the current attempt or connection.
+    private @Nullable Attempt<?> attempt;
+    private @Nullable ServerProbes probes;
+    private long connectedSince;
+
+    // Of the latest attempt's broker and client ID; null if the role is not watched, or not throttled.
+    private @Nullable BrokerWatch watch;
+    private @Nullable ConnectBudget budget;
     private @Nullable ConnectThrottle throttle;
+
+    // Of the last disconnect.
+    private ClosePolicy.Action action = ClosePolicy.Action.RESEND;
+    private @Nullable LinkWarning diagnosis;
+    private volatile @Nullable String budgetWait;
+
     /** Whether the listener has learned of a failed attempt since the last connection. */
     private boolean outageReported;
 
-    /** That of the latest attempt's broker; null if it does not see these connections. */
-    private @Nullable BrokerWatch watch;
-
-    /** Of the last disconnect. */
-    private @Nullable LinkWarning diagnosis;
-
     /** For how long a new connection still shows a conflict. */
     private Duration conflictVisible = Duration.ZERO;
-
-    private Executor plannedReconnects = Runnable::run;
-    private final List<ServerProbe> probes = new ArrayList<>();
 
     /** @param watched whether the broker's {@link BrokerWatch} sees the connections */
     private record Role<C extends MqttConnection>(
@@ -135,7 +122,7 @@ public final class SupervisedConnection {
         this.settings = settings;
         this.backOff = backOff;
         this.role = role;
-        connectedSince = loop.nanoTime();
+        policy = new ClosePolicy(backOff, () -> false);
     }
 
     /** A session that only publishes. The settings are read before each attempt. */
@@ -172,25 +159,16 @@ public final class SupervisedConnection {
         return new SupervisedConnection(changes, loop, ioThread, settings, backOff, role);
     }
 
-    /** Replaces the pending back-off delay; for a listener that knows why the connection closed. */
-    public void reconnectAfter(Duration delay) {
-        loop.assertOnLoop();
-        if (state == State.WAITING) {
-            cancelTimers();
-            BrokerSettings broker = settings.get().broker();
-            Duration longest = broker.link().maxReconnectDelay();
-            Duration wanted = longest != null && longest.compareTo(delay) < 0 ? longest : delay;
-            timer = loop.schedule(withinConnectRate(broker, wanted), this::connect);
-        }
+    /** Lets the user's messages count at a close. Call it before the start. */
+    public SupervisedConnection carrying(Workload workload) {
+        policy = new ClosePolicy(backOff, workload);
+        return this;
     }
 
-    /** A provider may refuse a client ID that connects again too soon. */
-    private Duration withinConnectRate(BrokerSettings broker, Duration delay) {
-        Profile profile = broker.profile();
-        Duration earliest = profile == null
-                ? Duration.ZERO
-                : profile.connectInterval().minusNanos(loop.nanoTime() - connectedSince);
-        return earliest.compareTo(delay) > 0 ? earliest : delay;
+    /** Another user has just connected to the broker. */
+    public void brokerIsReachable() {
+        loop.assertOnLoop();
+        policy.brokerIsReachable();
     }
 
     /** Begins to connect; from now on there is a connection or an attempt at one, or a wait for the next. */
@@ -214,6 +192,7 @@ public final class SupervisedConnection {
     private void stop(Consumer<MqttConnection> close) {
         loop.assertOnLoop();
         cancelTimers();
+        budgetWait = null;
         changes.stopped(this);
         Attempt<?> last = attempt;
         attempt = null;
@@ -236,12 +215,6 @@ public final class SupervisedConnection {
         reconnect("with rotated credentials or certificates");
     }
 
-    /** Replaces the connection to a fallback server with one to the primary. */
-    private void returnToPrimary() {
-        rotation = 0;
-        reconnect("to the primary server");
-    }
-
     /**
      * For a listener that waits for its messages in flight before the connection returns to the primary server or to MQTT 5. It may
      * discard a task, which is offered again after the next successful check.
@@ -253,20 +226,42 @@ public final class SupervisedConnection {
 
     private void reconnect(String why) {
         if (state != State.STOPPED) {
-            boolean wasConnected = state == State.CONNECTED;
+            Attempt<?> replaced = state == State.CONNECTED ? attempt : null;
             stop(MqttConnection::disconnectAll);
-            if (wasConnected) {
-                role.listener().disconnected(RemoteException.ownReconnect(why));
+            if (replaced != null) {
+                RemoteException reason = RemoteException.ownReconnect(why);
+                action = policy.closed(reason, replaced.settings, true, loop.nanoTime())
+                        .action();
+                role.listener().disconnected(reason);
             }
             connect();
         }
     }
 
-    /** The present connection works: the next failure waits the shortest time again. */
-    public void proved() {
+    /** The broker has responded to a message, or has delivered one. */
+    public void progressed() {
         loop.assertOnLoop();
+        policy.progressed();
+        if (budget != null) {
+            budget.progressed();
+        }
+    }
 
-        unprovenConnections = 0;
+    /** What happens to the messages in flight; for a listener that is being notified of a disconnect. */
+    public ClosePolicy.Action action() {
+        return action;
+    }
+
+    /** Whether a message may be sent that is likely to close the connection. */
+    public boolean canAffordHangUp() {
+        return budget == null
+                || attempt == null
+                || budget.canAffordHangUp(attempt.settings.broker(), ioThread.nanoTime());
+    }
+
+    /** For the status; null unless the next connect waits for its budget. */
+    public @Nullable String budgetWait() {
+        return budgetWait;
     }
 
     /** Confirms the lease before each attempt, so that a former owner does not take the client ID back from the new one. */
@@ -277,8 +272,10 @@ public final class SupervisedConnection {
 
     private void connect() {
         if (watch != null && watch.loginLimit().isChecking()) {
-            state = State.WAITING;
-            timer = loop.schedule(CHECK_POLL, this::connect);
+            pollAfter(CHECK_POLL, this::connect);
+            return;
+        }
+        if (waitsForBudget(false, this::connect)) {
             return;
         }
         state = State.CONNECTING;
@@ -296,14 +293,37 @@ public final class SupervisedConnection {
         }));
     }
 
-    private void openConnection() {
+    private ConnectionSettings nextSettings() {
         ConnectionSettings wanted = settings.get();
-        ConnectionSettings now = wanted.with(wanted.options().withRotation(rotation));
+        return wanted.with(wanted.options().withRotation(rotation));
+    }
+
+    private boolean waitsForBudget(boolean needsToken, Runnable askAgain) {
+        ConnectBudget.Wait wait = null;
+        if (role.watched()) {
+            ConnectionSettings next = nextSettings();
+            wait = ioThread.watch(next.broker()).budget(next).request(next.broker(), needsToken, ioThread.nanoTime());
+        }
+        budgetWait = wait == null ? null : wait.status();
+        if (wait != null) {
+            cancelTimers();
+            pollAfter(wait.delay(), askAgain);
+        }
+        return wait != null;
+    }
+
+    private void pollAfter(Duration delay, Runnable step) {
+        state = State.WAITING;
+        timer = loop.schedule(delay.compareTo(POLL) < 0 ? delay : POLL, step);
+    }
+
+    private void openConnection() {
+        ConnectionSettings now = nextSettings();
         watch = role.watched() ? ioThread.watch(now.broker()) : null;
+        budget = watch == null ? null : watch.budget(now);
         throttle = watch != null && !now.broker().isLocal() ? watch.throttle() : null;
         Attempt<?> next = new Attempt<>(now, role);
         attempt = next;
-
         next.connection.connect();
     }
 
@@ -316,77 +336,54 @@ public final class SupervisedConnection {
         log.debug("{}: connected", which.settings.clientId());
         ServerAddress server = which.connection.server();
         changes.connected(this, server);
-        watchPrimary(which.settings, server);
-        watchVersion(which.settings, server, connack.features().version());
+        startProbes(which.settings, server, connack.features().version());
         connectedSince = loop.nanoTime();
+        policy.connected(connectedSince);
         which.listener.connected(which.connection, connack);
     }
 
-    private void watchPrimary(ConnectionSettings inUse, ServerAddress server) {
+    private void startProbes(ConnectionSettings inUse, ServerAddress server, ProtocolVersion version) {
         // Another user may have opened a shared connection, at another server than this attempt's.
         int position = Math.max(0, inUse.servers().indexOf(server));
         rotation += position - Math.floorMod(rotation, inUse.servers().size());
-        Duration interval = inUse.broker().link().primaryRetry();
-        if (position > 0 && interval != null) {
-            startProbe(inUse.with(inUse.options().withRotation(0)), attempts -> interval, this::returnToPrimary);
+        probes = new ServerProbes(loop, ioThread, changes, lease);
+        if (position > 0) {
+            probes.watchPrimary(
+                    inUse,
+                    () -> plannedReconnects.execute(() -> {
+                        rotation = 0;
+                        reconnect("to the primary server");
+                    }));
         }
+        probes.watchVersion(
+                this, inUse, server, version, () -> plannedReconnects.execute(() -> reconnect("with MQTT 5")));
     }
 
-    /** A downgrade is an inference about the server, so it is reported and checked again. */
-    private void watchVersion(ConnectionSettings wanted, ServerAddress server, ProtocolVersion negotiated) {
-        BrokerSettings broker = wanted.broker();
-        String exact = broker.link().clientid();
-        // The connection of an exact client ID follows the broker's settings, not those of a publisher.
-        ConnectionSettings inUse = exact == null || wanted.receiving()
-                ? wanted
-                : ConnectionSettings.ofReceiver(broker, exact, Duration.ZERO);
-        boolean downgraded = inUse.version() == ProtocolVersion.V5 && negotiated != ProtocolVersion.V5;
-        changes.negotiated(this, server, negotiated, downgraded);
-        if (downgraded && inUse.options().has(ConnectionOptions.Feature.VERSION_FALLBACK)) {
-            int position = Math.max(0, inUse.servers().indexOf(server));
-            ConnectionOptions onlyV5 = inUse.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, false);
-            startProbe(
-                    inUse.with(onlyV5.withRotation(position)),
-                    ServerProbe::mqtt5Interval,
-                    () -> reconnect("with MQTT 5"));
-        }
-    }
-
-    private void startProbe(ConnectionSettings target, IntFunction<Duration> intervals, Runnable reconnect) {
-        ServerProbe probe =
-                new ServerProbe(loop, ioThread, target, intervals, lease, () -> plannedReconnects.execute(reconnect));
-        probes.add(probe);
-        probe.start();
-    }
-
-    private void end(Attempt<?> which, RemoteException reason) {
+    private void end(Attempt<?> which, RemoteException failure) {
         if (attempt != which) {
             return;
         }
         boolean wasConnected = state == State.CONNECTED;
-        if (wasConnected && loop.nanoTime() - connectedSince >= PROVEN_AFTER.toNanos()) {
-            // The preferred server may be back by now.
-            rotation = 0;
-
-            unprovenConnections = 0;
-        }
+        RemoteException reason = watch == null ? failure : watch.explain(failure);
         cancelTimers();
         attempt = null;
         which.connection.abort();
-        state = State.WAITING;
-        Duration delay;
-        if (reason.isOwnReconnect()) {
-            delay = OWN_RECONNECT_DELAY;
-        } else if (awaitsLocalBroker(which.settings, reason, wasConnected)) {
-            delay = backOff.untilLocalBrokerPoll();
-        } else {
-            delay = nextDelay(which.settings, reason, wasConnected);
+        ClosePolicy.Decision decision = policy.closed(reason, which.settings, wasConnected, loop.nanoTime());
+        log.debug("{}: {}; {}", which.settings.clientId(), reason.getMessage(), decision);
+        action = decision.action();
+        if (decision.state() == ClosePolicy.State.UNREACHABLE) {
+            rotation++;
+        } else if (wasConnected && loop.nanoTime() - connectedSince >= ClosePolicy.PROVEN_AFTER.toNanos()) {
+            // The preferred server may be back by now.
+            rotation = 0;
         }
-        log.debug("{}: {}; next attempt in {} ms", which.settings.clientId(), reason.getMessage(), delay.toMillis());
+        if (budget != null) {
+            budget.report(decision.state());
+        }
         changes.disconnected(this, which.settings.server(), reason);
         outageReported = !wasConnected;
         diagnose(reason.disconnect());
-        timer = loop.schedule(delay, () -> retry(which.settings));
+        pollAfter(decision.delay(), () -> retry(which.settings));
         role.listener().disconnected(reason);
     }
 
@@ -416,9 +413,18 @@ public final class SupervisedConnection {
     }
 
     private void retry(ConnectionSettings last) {
+        if (waitsForBudget(true, () -> retry(last))) {
+            return;
+        }
+        Duration delay = policy.remainingDelay(budget != null && budget.isOpen(), loop.nanoTime());
+        if (delay.compareTo(Duration.ZERO) > 0) {
+            pollAfter(delay, () -> retry(last));
+            return;
+        }
         ConnectionSettings next = last.with(last.options().withRotation(rotation));
-        ConnectThrottle.Wait wait =
-                throttle == null ? null : throttle.requestTurn(this, next, delays(next), ioThread.nanoTime());
+        ConnectThrottle.Wait wait = throttle == null
+                ? null
+                : throttle.requestTurn(this, next, policy.delays(next.broker()), ioThread.nanoTime());
         if (wait == null) {
             connect();
             return;
@@ -438,40 +444,6 @@ public final class SupervisedConnection {
         }
     }
 
-    /** Whether a subscriber's local broker is down, or has just closed a stable connection and may be restarting. */
-    private boolean awaitsLocalBroker(ConnectionSettings failed, RemoteException reason, boolean wasConnected) {
-        BrokerSettings broker = failed.broker();
-        return failed.receiving()
-                && broker.isLocal()
-                && broker.link().maxReconnectDelay() == null
-                && (wasConnected ? loop.nanoTime() - connectedSince > STABLE_AFTER.toNanos() : reason.isNotListening());
-    }
-
-    private BackOff delays(ConnectionSettings attempted) {
-        Duration longest = attempted.broker().link().maxReconnectDelay();
-        return longest == null ? backOff : backOff.upTo(longest);
-    }
-
-    private Duration nextDelay(ConnectionSettings failed, RemoteException reason, boolean wasConnected) {
-        BackOff delays = delays(failed);
-        if (wasConnected || reason.isFailedSessionCheck()) {
-            // The broker is reachable, so the failed attempts of a past outage no longer count.
-            failedAttempts = 0;
-            unprovenConnections =
-                    1 + Math.max(unprovenConnections, reason.isBrokerFault() ? BackOff.QUICK_RECONNECTS : 0);
-            int steps = Math.max(backOffSteps(), ReasonCodes.namesRateLimit(reason.code()) ? RATE_LIMIT_STEPS : 0);
-            return steps == 0 ? withinConnectRate(failed.broker(), BackOff.RECONNECT) : delays.after(steps);
-        }
-        rotation++;
-        int servers = failed.servers().size();
-        // The back-off grows only when every server has failed.
-        return delays.after(++failedAttempts % servers == 0 ? backOffSteps() + failedAttempts / servers : 1);
-    }
-
-    private int backOffSteps() {
-        return Math.max(0, unprovenConnections - BackOff.QUICK_RECONNECTS);
-    }
-
     /** Whether an attempt is waiting for its outcome. */
     public boolean isConnecting() {
         return state == State.CONNECTING && attempt != null;
@@ -483,8 +455,9 @@ public final class SupervisedConnection {
     }
 
     private void cancelTimers() {
-        probes.forEach(ServerProbe::stop);
-        probes.clear();
+        if (probes != null) {
+            probes.stop();
+        }
         if (throttle != null) {
             throttle.leave(this);
         }

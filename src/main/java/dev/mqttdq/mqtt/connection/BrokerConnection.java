@@ -125,12 +125,32 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     @Override
     public void connect() {
-        Duration limit = broker.connectTimeout();
         execute(() -> {
             observer.connecting(this, settings);
-            startedAt = thread.ticker().nanoTime();
-            deadline = thread.schedule(() -> timedOut(limit), limit.toNanos(), TimeUnit.NANOSECONDS);
+            whenAllowed(observer.untilAllowed(this, false), this::resolve);
         });
+    }
+
+    /** The wait for the hard limit on connects does not count toward the connect timeout. */
+    private void whenAllowed(Duration wait, Runnable openSocket) {
+        if (!wait.isZero()) {
+            cancelDeadline();
+            deadline = null;
+            thread.schedule(
+                    () -> execute(() -> whenAllowed(observer.untilAllowed(this, false), openSocket)),
+                    wait.toNanos(),
+                    TimeUnit.NANOSECONDS);
+            return;
+        }
+        if (deadline == null) {
+            startedAt = thread.ticker().nanoTime();
+            Duration limit = broker.connectTimeout();
+            deadline = thread.schedule(() -> timedOut(limit), limit.toNanos(), TimeUnit.NANOSECONDS);
+        }
+        openSocket.run();
+    }
+
+    private void resolve() {
         services.resolver
                 .find(broker)
                 .whenComplete((target, failure) -> execute(() -> {
@@ -586,7 +606,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
         private void reopen() {
             sockets++;
-            open(target, addressIndex);
+            whenAllowed(observer.untilAllowed(BrokerConnection.this, true), () -> open(target, addressIndex));
         }
 
         private void checkSession(Connack connack) {

@@ -7,6 +7,7 @@ import java.util.Set;
 public final class ReasonCodes {
 
     public static final int FIRST_ERROR = 0x80;
+    static final int BANNED = 0x8a;
     public static final int SESSION_TAKEN_OVER = 0x8e;
     public static final int PACKET_ID_IN_USE = 0x91;
     public static final int PACKET_ID_NOT_FOUND = 0x92;

@@ -41,6 +41,7 @@ public class RemoteException extends RuntimeException {
         INTERRUPTED_SESSION_CHECK,
         NOT_LISTENING,
         CREDENTIALS_REFUSED,
+        BANNED,
         UNTRUSTED_CERTIFICATE,
         UNANSWERED_CONNECT
     }
@@ -78,11 +79,24 @@ public class RemoteException extends RuntimeException {
     public static RemoteException connectRefused(int code) {
         String cause = code >= ReasonCodes.FIRST_ERROR ? ReasonCodes.describe(code) : ReasonCodes.describeLegacy(code);
         Kind kind = ReasonCodes.refusesCredentials(code) ? Kind.CREDENTIALS_REFUSED : Kind.OTHER;
+        if (code == ReasonCodes.BANNED) {
+            kind = Kind.BANNED;
+        }
         return new RemoteException(Reason.REASON_CODE, 0, "connection refused with " + cause, kind);
     }
 
     public boolean refusesCredentials() {
         return kind == Kind.CREDENTIALS_REFUSED;
+    }
+
+    /** Whether the broker's CONNACK says that the client is banned. */
+    public boolean isBan() {
+        return kind == Kind.BANNED;
+    }
+
+    /** This refusal of the credentials, if a ban is its more likely cause. */
+    public RemoteException asPossibleBan() {
+        return new RemoteException(reason, code, getMessage() + ", possibly a ban after frequent connects", Kind.OTHER);
     }
 
     /** The broker sent DISCONNECT. */

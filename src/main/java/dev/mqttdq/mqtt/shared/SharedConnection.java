@@ -8,7 +8,6 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
 import io.netty.channel.EventLoop;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,7 +32,7 @@ public final class SharedConnection {
     private final BrokerConnection.Services services;
     private final EventLoop thread;
     private final Set<ConnectionUser> users = new LinkedHashSet<>();
-    private final List<Runnable> bystanders = new ArrayList<>();
+
     /** The members that know that the broker has started a new session; null if it has not. */
     private @Nullable Set<String> informed;
 
@@ -108,10 +107,6 @@ public final class SharedConnection {
         } else if (current.connack != null) {
             user.connected(current.connection, current.session, current.connack);
         }
-    }
-
-    void whenReopened(Runnable task) {
-        bystanders.add(task);
     }
 
     void leave(ConnectionUser user) {
@@ -198,8 +193,6 @@ public final class SharedConnection {
             ticks = thread.scheduleWithFixedDelay(
                     () -> session.tick(accepted.awaitsResponse()), 1, 1, TimeUnit.SECONDS);
             List.copyOf(users).forEach(user -> user.connected(accepted, session, limits));
-            bystanders.forEach(Runnable::run);
-            bystanders.clear();
         }
 
         @Override

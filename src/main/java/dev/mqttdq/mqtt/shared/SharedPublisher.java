@@ -112,11 +112,6 @@ public final class SharedPublisher extends ConnectionUser implements PublishingC
     }
 
     @Override
-    public void whenReopened(Runnable task) {
-        shared.execute(() -> shared.whenReopened(task));
-    }
-
-    @Override
     public boolean isRateLimited() {
         BrokerConnection current = connection;
         return current != null && current.isRateLimited();

@@ -119,7 +119,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
                 suback -> loop.execute(() -> {
                     RemoteException refusal = suback.refusal();
                     if (refusal == null) {
-                        session.proved();
+                        session.progressed();
                     } else {
                         session.renew(refusal);
                     }

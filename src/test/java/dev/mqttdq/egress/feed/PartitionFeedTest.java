@@ -476,10 +476,10 @@ class PartitionFeedTest {
         assertThat(onLoop(feed::backlog)).isEqualTo(1);
         assertThat(onLoop(feed::isBehind)).isFalse();
 
-        run(feed::intervalChanged);
+        run(feed::settingsChanged);
         assertNothingToSend();
         now.addAndGet(NEVER.toNanos());
-        run(feed::intervalChanged);
+        run(feed::settingsChanged);
         assertThat(take(1)).containsExactly("4a");
         append("a");
         assertNothingToSend();

@@ -12,7 +12,7 @@ import dev.mqttdq.egress.feed.PartitionFeeds;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.RemoteLinks;
-import dev.mqttdq.egress.retry.HangUpPolicy;
+import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
@@ -64,7 +64,8 @@ class DeliveryTest {
     private final MemoryQueue queue = new MemoryQueue();
     private final MemoryQueue deadLetters = new MemoryQueue();
     private final PartitionFeed feed = new PartitionFeed(queue, loop, () -> {}, network.held(), () -> settings);
-    private final PartitionFeeds feeds = new PartitionFeeds(List.of(queue), any -> feed);
+    private final PartitionFeeds feeds =
+            new PartitionFeeds(List.of(new PartitionFeeds.Source(queue, List.of(), () -> false)), any -> feed);
 
     private final ConnectorContext context = new ConnectorContext(
             new ClientRuntime(loop, network, () -> Instant.EPOCH),
@@ -84,10 +85,27 @@ class DeliveryTest {
             new ConnectionLog("b", () -> 0),
             new RepeatedWarning(() -> 0),
             new RepeatedWarning(() -> 0),
-            new HangUpPolicy("b", new BackOff(network.random()), 0),
+            new HangUpEvidence("b", new BackOff(network.random()), 0),
             new AtomicReference<>(new RateLimit(0)));
     private final MessageSender sender = new MessageSender(
-            new Sender.Parts(context, loop, feeds, new CoalescedTask(loop, feed::recordPublished), () -> {}), settings);
+            new Sender.Parts(context, loop, feeds, new CoalescedTask(loop, feed::recordPublished), new Owner()),
+            settings);
+
+    private static final class Owner implements Sender.Owner {
+
+        @Override
+        public void remoteResponded() {}
+
+        @Override
+        public boolean suspendSession() {
+            return false;
+        }
+
+        @Override
+        public boolean canAffordHangUp() {
+            return true;
+        }
+    }
 
     @BeforeEach
     void connect() {

@@ -4,7 +4,6 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.egress.retry.HangUpPolicy.Suspicion;
 import dev.mqttdq.egress.retry.PublishFailure.Kind;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.message.MessageProperties;
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class HangUpPolicyTest {
+class HangUpEvidenceTest {
     private static final long SECOND = 1_000_000_000;
 
     private final RemoteException closed = RemoteException.disconnected(0);
@@ -32,7 +31,7 @@ class HangUpPolicyTest {
     /** The monotonic clock may be negative. */
     private long now = -5_000 * SECOND;
 
-    private final HangUpPolicy policy = new HangUpPolicy("b", new BackOff(() -> 0), now);
+    private final HangUpEvidence policy = new HangUpEvidence("b", new BackOff(() -> 0), now);
     private final Map<String, HangUp> parked = new LinkedHashMap<>();
     private Duration timeout = ofMinutes(5);
     private boolean keepsDeadLetters = true;
@@ -40,13 +39,14 @@ class HangUpPolicyTest {
     private Kind hangUp(String topic, long offset, RemoteException cause) {
         OutboundPublish publish =
                 new OutboundPublish(topic, new byte[0], Qos.AT_LEAST_ONCE, false, MessageProperties.NONE);
-        HangUpPolicy.Decision decision = policy.hungUp(
-                new HangUpPolicy.Attempt(offset, publish, parked.get(topic), cause, false),
+        now++;
+        HangUp hangUp = policy.hungUp(
+                new HangUpEvidence.Attempt(offset, publish, now - SECOND / 10, parked.get(topic), cause, false),
                 timeout,
                 keepsDeadLetters,
-                ++now);
-        policy.turns().countParked(parked.put(topic, decision.hangUp()) == null ? 1 : 0);
-        return decision.kind();
+                now);
+        policy.turns().countParked(parked.put(topic, hangUp) == null ? 1 : 0);
+        return hangUp.isConclusive() ? Kind.POISON : Kind.INTERRUPTED_ALONE;
     }
 
     private Kind hangUp(String topic) {
@@ -72,38 +72,40 @@ class HangUpPolicyTest {
                 ++now);
     }
 
+    /** The model adds up the time for which the link has worked, between two closes by the peer. */
     @ParameterizedTest
     @CsvSource({"1, true", "2, true", "3, true", "1, false", "2, false", "3, false"})
     void deadLettersExactlyWhenAllConditionsOfTheTimeoutHold(int topics, boolean keeps) {
         keepsDeadLetters = keeps;
         long wait = 0;
         Random random = new Random(topics);
-        Map<String, Long> failingSince = new HashMap<>();
+        Map<String, Suspect> suspects = new HashMap<>();
         Map<String, Long> offsets = new HashMap<>();
         long acceptedAt = now - 1;
         long deadLetterAt = now - 2;
+        long excluded = 0;
         int deadLetters = 0;
         for (int step = 0; step < 3_000; step++) {
-            now += (1 + random.nextInt(100)) * SECOND;
+            now += (61 + random.nextInt(40)) * SECOND;
             String topic = "t" + random.nextInt(topics);
             long offset = offsets.getOrDefault(topic, 0L);
             switch (random.nextInt(40)) {
                 case 0 -> {
-                    policy.retryAccepted(new HangUp(0, 1, now, now, now, true, ""), 0, now);
-                    failingSince.clear();
+                    policy.retryAccepted(
+                            new HangUp(0, 1, new HangUp.Evidence(now, 0, 0, 1), now, now, true, ""), 0, now);
+                    suspects.values().forEach(suspect -> suspect.unstable = true);
                 }
-                case 1 -> {
-                    close(0, 1);
-                    failingSince.clear();
-                }
-                case 2 -> {
+                case 1, 2 -> {
                     policy.closed(RemoteException.disconnected(0x97), now);
-                    failingSince.clear();
+                    long outage = (1 + random.nextInt(1_000)) * SECOND;
+                    excluded += outage + 1;
+                    now += outage + 60 * SECOND;
+                    close(0, 60);
                 }
                 case 3 -> {
                     assertThat(hangUp(topic, offset, RemoteException.keepAliveTimeout()))
                             .isNotEqualTo(Kind.POISON);
-                    failingSince.remove(topic);
+                    suspects.computeIfAbsent(topic, any -> new Suspect(now)).lastClock = null;
                 }
                 case 4 -> close(0, 60);
                 case 5, 6, 7, 8 -> {
@@ -114,24 +116,66 @@ class HangUpPolicyTest {
                 default -> {
                     close(1, 1);
                     boolean dead = hangUp(topic, offset, closed) == Kind.POISON;
-                    long since = failingSince.computeIfAbsent(topic, any -> now);
+                    Suspect suspect = suspects.computeIfAbsent(topic, any -> new Suspect(now));
+                    suspect.failing += suspect.lastClock == null ? 0 : now - excluded - suspect.lastClock;
+                    suspect.lastClock = now - excluded;
+                    suspect.attempts++;
                     assertThat(dead)
                             .as("step %d", step)
-                            .isEqualTo(now - since >= timeout.toNanos()
+                            .isEqualTo(suspect.failing >= timeout.toNanos()
+                                    && (!suspect.unstable || suspect.attempts >= 10)
                                     && (keeps
                                             ? now - deadLetterAt >= wait
-                                            : acceptedAt > deadLetterAt && (acceptedAt > since || parked.size() == 1)));
+                                            : acceptedAt > deadLetterAt
+                                                    && (acceptedAt > suspect.first || parked.size() == 1)));
                     if (dead) {
                         deadLetters++;
                         wait = Math.max(timeout.toNanos(), 2 * wait);
                         deadLetterAt = now;
                         offsets.put(topic, offset + 1);
-                        failingSince.remove(topic);
+                        suspects.remove(topic);
                     }
                 }
             }
         }
         assertThat(deadLetters).isGreaterThan(20);
+    }
+
+    private static final class Suspect {
+        final long first;
+        Long lastClock;
+        long failing;
+        int attempts;
+        boolean unstable;
+
+        Suspect(long first) {
+            this.first = first;
+        }
+    }
+
+    /** Idle connections that last a second could have carried the acknowledgement; those that end at once could not. */
+    @ParameterizedTest
+    @CsvSource({"1, 16", "0, 0"})
+    void aLinkThatIsCutOftenCountsOnlyIfConnectionsOutlastTheAttempts(int idleSeconds, int deadAtAttempt) {
+        int attempt = 1;
+        for (; attempt <= 100 && hangUp("a") != Kind.POISON; attempt++) {
+            now += 10 * SECOND;
+            close(0, idleSeconds);
+            now += 10 * SECOND;
+        }
+        assertThat(attempt % 101).isEqualTo(deadAtAttempt);
+    }
+
+    @Test
+    void anOperatorsPauseDoesNotCount() {
+        hangUp("a");
+        policy.pause(true, now + 290 * SECOND);
+        policy.accepted(now + 291 * SECOND);
+        policy.pause(false, now + 1_000 * SECOND);
+        now += 1_005 * SECOND;
+        assertThat(hangUp("a")).isEqualTo(Kind.INTERRUPTED_ALONE);
+        now += 5 * SECOND;
+        assertThat(hangUp("a")).isEqualTo(Kind.POISON);
     }
 
     @Test
@@ -146,13 +190,6 @@ class HangUpPolicyTest {
     @Test
     void eachHangUpCountsAsAnAttempt() {
         assertThat(List.of(hangUp("a"), hangUp("b"), hangUp("a"))).containsOnly(Kind.INTERRUPTED_ALONE);
-    }
-
-    @Test
-    void theFifthCloseOrANamedDefectRaisesSuspicion() {
-        assertThat(policy.suspicion(4, closed, now)).isEqualTo(Suspicion.NONE);
-        assertThat(policy.suspicion(5, closed, now)).isEqualTo(Suspicion.SUSPECTED);
-        assertThat(policy.suspicion(1, RemoteException.disconnected(0x95), now)).isEqualTo(Suspicion.SUSPECTED);
     }
 
     @Test
@@ -186,18 +223,8 @@ class HangUpPolicyTest {
 
         policy.retryAccepted(parked.remove("a"), 0, ++now);
         assertThat(retryAfter(0, "one")).isEqualTo("b");
-        assertThat(policy.suspicion(9, closed, now + 59 * SECOND)).isEqualTo(Suspicion.TRANSIENT);
-        assertThat(policy.suspicion(1, RemoteException.disconnected(0x95), now)).isEqualTo(Suspicion.SUSPECTED);
-        assertThat(policy.suspicion(9, closed, now + 60 * SECOND)).isEqualTo(Suspicion.SUSPECTED);
-    }
-
-    @Test
-    void reconnectsSlowDownUntilSomethingIsAccepted() {
-        IntStream.range(0, 2_000).forEach(topic -> hangUp("t" + topic));
-        assertThat(policy.turns().reconnectDelay()).hasSeconds(5);
-
-        policy.accepted(++now);
-        assertThat(policy.turns().reconnectDelay()).hasMillis(250);
+        assertThat(policy.hasRecentRecovery(now + 59 * SECOND)).isTrue();
+        assertThat(policy.hasRecentRecovery(now + 60 * SECOND)).isFalse();
     }
 
     @Test

@@ -1,0 +1,151 @@
+package dev.mqttdq.egress.feed;
+
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.PartitionSnapshot;
+import dev.mqttdq.store.StoredMessage;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A partition from before a rename or a change of {@code buffer_pool_size}. Later partitions must not overtake it on
+ * any topic. They wait for it entirely while it drains. Once it is stuck, it lists the topics that it still has, and
+ * only those wait. It receives no new messages, so an outdated list is too long, but never too short.
+ *
+ * <p>Belongs to one loop of its bridge. Any thread may call {@link #isListed}, {@link #holds} and {@link #hasEnded}.
+ */
+public final class FormerPartition {
+
+    private static final Logger log = LoggerFactory.getLogger(FormerPartition.class);
+
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final long STUCK_NANOS = Duration.ofSeconds(10).toNanos();
+
+    /** A written settlement is fsynced within this time. Before that, a power failure could bring its message back. */
+    private static final Duration UNTIL_DURABLE = Duration.ofSeconds(2);
+
+    /** The pause after a scan is this many times as long as the scan, which reads all remaining messages. */
+    private static final int PAUSE_PER_SCAN = 20;
+
+    private static final int PAGE_MESSAGES = 1_000;
+    private static final long PAGE_BYTES = 1 << 20;
+
+    /** With more topics, later partitions keep waiting entirely. */
+    private static final int MAX_TOPICS = 50_000;
+
+    private final PartitionQueue queue;
+    private final EventLoop loop;
+    private final Runnable onChange;
+
+    /** Hash codes, to bound the memory; a collision only delays a topic. Null until the first scan. */
+    private volatile @Nullable Set<Integer> topics;
+
+    private volatile boolean ended;
+    private long firstOffset = -1;
+    private long advancedAtNanos;
+    private long scannedMessages = -1;
+
+    /** @param onChange runs when it holds fewer topics */
+    public FormerPartition(PartitionQueue queue, EventLoop loop, Runnable onChange) {
+        this.queue = queue;
+        this.loop = loop;
+        this.onChange = onChange;
+    }
+
+    public PartitionQueue queue() {
+        return queue;
+    }
+
+    /** Whether {@link #holds} is false for any topic. */
+    boolean isListed() {
+        return topics != null;
+    }
+
+    boolean holds(String topic) {
+        Set<Integer> listed = topics;
+        return listed == null || listed.contains(topic.hashCode());
+    }
+
+    /** Checks the partition from now on, and lists its topics whenever it is stuck with fewer messages. */
+    public void watch() {
+        if (ended) {
+            return;
+        }
+        PartitionSnapshot stored = queue.snapshot();
+        long now = loop.nanoTime();
+        if (stored.firstOffset() != firstOffset) {
+            firstOffset = stored.firstOffset();
+            advancedAtNanos = now;
+        }
+        boolean stuck = stored.buffered() <= stored.deferred() || now - advancedAtNanos >= STUCK_NANOS;
+        if (stuck && !stored.broken() && stored.messages() != scannedMessages) {
+            scannedMessages = stored.messages();
+            scan(0, new HashSet<>(), now);
+        } else {
+            loop.schedule(CHECK_INTERVAL, this::watch);
+        }
+    }
+
+    private void scan(long from, Set<Integer> found, long startedAt) {
+        queue.browse(from, PAGE_MESSAGES, PAGE_BYTES)
+                .whenComplete((page, failure) -> loop.execute(() -> {
+                    if (failure == null) {
+                        scanned(page, found, startedAt);
+                    } else {
+                        // The partition reports its own failure in the status.
+                        log.debug("Cannot list the topics of a former partition; retrying", failure);
+                        scannedMessages = -1;
+                        loop.schedule(pauseAfterScan(startedAt), this::watch);
+                    }
+                }));
+    }
+
+    private void scanned(List<StoredMessage> page, Set<Integer> found, long startedAt) {
+        page.forEach(stored -> found.add(stored.message().topic().hashCode()));
+        if (ended || found.size() > MAX_TOPICS) {
+            loop.schedule(pauseAfterScan(startedAt), this::watch);
+        } else if (page.isEmpty()) {
+            publishWhenDurable(found, queue.snapshot().messages(), pauseAfterScan(startedAt));
+        } else {
+            scan(page.get(page.size() - 1).offset() + 1, found, startedAt);
+        }
+    }
+
+    private Duration pauseAfterScan(long startedAt) {
+        return CHECK_INTERVAL.plusNanos(PAUSE_PER_SCAN * (loop.nanoTime() - startedAt));
+    }
+
+    /** The scan has skipped messages whose settlement may not be on disk yet. */
+    private void publishWhenDurable(Set<Integer> found, long unsettled, Duration pause) {
+        PartitionSnapshot stored = queue.snapshot();
+        boolean written = stored.buffered() + stored.dispatched() <= unsettled;
+        loop.schedule(written ? UNTIL_DURABLE : CHECK_INTERVAL, () -> {
+            if (ended) {
+                return;
+            }
+            if (written && !queue.snapshot().broken()) {
+                topics = found;
+                onChange.run();
+                loop.schedule(pause, this::watch);
+            } else {
+                publishWhenDurable(found, unsettled, pause);
+            }
+        });
+    }
+
+    public boolean hasEnded() {
+        return ended;
+    }
+
+    /** The partition is empty and deleted. */
+    public void end() {
+        ended = true;
+        topics = Set.of();
+        onChange.run();
+    }
+}

@@ -1,0 +1,224 @@
+package dev.mqttdq.egress.retry;
+
+import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.packet.Disconnect;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.RemoteException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects the evidence against the messages of one bridge that have hung up, and reports when it has reached
+ * {@code hang_up_timeout_s}. Evidence only accumulates, until the message is accepted. Time counts only while the
+ * link works. Thread-safe; times are monotonic nanoseconds.
+ */
+public final class HangUpEvidence {
+
+    private static final Logger log = LoggerFactory.getLogger(HangUpEvidence.class);
+
+    private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /** A connection that lasts this long could have delivered a message. */
+    private static final long USABLE_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private static final long JITTER_NANOS = Duration.ofMillis(250).toNanos();
+
+    /** On an unstable link, fewer lone attempts may all have been cut by chance. */
+    private static final int ATTEMPTS_IF_UNSTABLE = 10;
+
+    /**
+     * A message that was alone in flight at the end of a connection.
+     *
+     * @param earlier the last hang-up on its topic; null for none
+     * @param defective whether the remote has named a defect of the message
+     */
+    public record Attempt(
+            long offset,
+            OutboundPublish publish,
+            long sentAtNanos,
+            @Nullable HangUp earlier,
+            RemoteException cause,
+            boolean defective) {}
+
+    private final String bridge;
+    private final BackOff delays;
+    private final RetryTurns turns;
+
+    // The clock of the timeouts. A volatile field lets a healthy bridge skip the lock.
+    private volatile boolean clockStopped;
+    private boolean paused;
+    private long stoppedAtNanos;
+    private long excludedNanos;
+
+    /** The last recovery, or the last early close of an idle connection. */
+    private long unstableAtNanos;
+
+    private long recoveredAtNanos;
+    private long acceptedAtNanos;
+    private long timedOutAtNanos;
+    private long longestAttemptNanos;
+
+    /** The dead letters of {@code hang_up_timeout_s} since the last acknowledgement. */
+    private int timeoutsInARow;
+
+    /** Null once the remote has accepted a later message. */
+    private volatile @Nullable HangUp lastHangUp;
+
+    public HangUpEvidence(String bridge, BackOff delays, long now) {
+        this.bridge = bridge;
+        this.delays = delays;
+        turns = new RetryTurns(now);
+        recoveredAtNanos = now - MINUTE_NANOS;
+        unstableAtNanos = recoveredAtNanos;
+        acceptedAtNanos = now;
+    }
+
+    public RetryTurns turns() {
+        return turns;
+    }
+
+    /** Call it at the end of each accepted connection, before {@link #hungUp}. */
+    public synchronized void closed(RemoteException cause, long now) {
+        Disconnect facts = cause.disconnect();
+        long lifetime = facts == null ? 0 : facts.lifetime().toNanos();
+        // A connection that lasts far longer than any lone attempt had the time for an acknowledgement.
+        boolean usable = lifetime >= Math.min(USABLE_NANOS, longestAttemptNanos * 3 / 2 + JITTER_NANOS);
+        boolean cutWhileIdle = facts != null && facts.publishes() == 0 && lifetime < USABLE_NANOS;
+        if (usable) {
+            startClock(now - lifetime);
+        }
+        if (cause.isBrokerFault() || (cutWhileIdle && !usable)) {
+            outage(now);
+        }
+        if (cutWhileIdle && !cause.isBrokerFault()) {
+            unstableAtNanos = now;
+            // The link fails without any message, so a retry has its best chance at the start of the next connection.
+            turns.release(now);
+        }
+    }
+
+    /** The remote could not have accepted any message, so the timeouts pause until the link works again. */
+    public synchronized void outage(long now) {
+        if (!clockStopped) {
+            clockStopped = true;
+            stoppedAtNanos = now;
+        }
+    }
+
+    /** The timeouts also pause while an operator has paused the bridge. */
+    public synchronized void pause(boolean paused, long now) {
+        this.paused = paused;
+        outage(now);
+        startClock(now);
+        // An operator may have deleted a poison message meanwhile.
+        turns.release(now);
+    }
+
+    private void startClock(long at) {
+        if (clockStopped && !paused) {
+            clockStopped = false;
+            long gap = Math.max(0, at - stoppedAtNanos);
+            // An unstable link counts as working if it shows that at least once a minute.
+            if (gap > MINUTE_NANOS || at - unstableAtNanos >= MINUTE_NANOS) {
+                excludedNanos += gap;
+            }
+        }
+    }
+
+    /** Whether the remote has accepted a message after its hang-up within the last minute. */
+    public synchronized boolean hasRecentRecovery(long now) {
+        return now - recoveredAtNanos < MINUTE_NANOS;
+    }
+
+    /** Returns the topic's new hang-up, which may be {@linkplain HangUp#isConclusive conclusive}. */
+    public synchronized HangUp hungUp(Attempt attempt, Duration timeout, boolean keepsDeadLetters, long now) {
+        HangUp earlier = attempt.earlier();
+        boolean byRemote = attempt.cause().isHangUp();
+        long clock = (clockStopped ? stoppedAtNanos : now) - excludedNanos;
+        HangUp.Evidence evidence = earlier == null || earlier.offset() != attempt.offset()
+                ? new HangUp.Evidence(now, 0, clock, 0)
+                : earlier.evidence();
+        evidence = evidence.plus(byRemote, earlier != null && earlier.byRemote(), clock);
+        longestAttemptNanos =
+                Math.max(turns.parkedTopics() == 0 ? 0 : longestAttemptNanos, now - attempt.sentAtNanos());
+        long untilTimeout = byRemote ? nanosUntilTimeout(evidence, timeout, keepsDeadLetters, now) : Long.MAX_VALUE;
+        if (untilTimeout <= 0) {
+            timeoutsInARow++;
+            timedOutAtNanos = now;
+        }
+        int count = 0;
+        long retryAt = now;
+        if (!attempt.defective() && untilTimeout > 0) {
+            count = earlier == null ? 1 : earlier.count() + 1;
+            retryAt += Math.min(delays.after(count).toNanos(), untilTimeout);
+        }
+        HangUp hangUp =
+                new HangUp(attempt.offset(), count, evidence, now, retryAt, byRemote, describe(attempt.publish()));
+        lastHangUp = hangUp;
+        turns.hungUp(earlier, now);
+        log.debug("{}: {} ({})", bridge, hangUp, attempt.cause().getMessage());
+        return hangUp;
+    }
+
+    /** The wait doubles while nothing is accepted, so that a remote that refuses everything costs few dead letters. */
+    private long nanosUntilTimeout(HangUp.Evidence evidence, Duration timeout, boolean keepsDeadLetters, long now) {
+        // Without dead letters a wrong guess destroys a message, so the remote must accept others if there are any.
+        boolean onlyFailure =
+                timeoutsInARow == 0 && (acceptedAtNanos - evidence.firstNanos() > 0 || turns.parkedTopics() <= 1);
+        if (timeout.isZero() || !(keepsDeadLetters || onlyFailure)) {
+            return Long.MAX_VALUE;
+        }
+        long own = timeout.toNanos() - evidence.failingNanos();
+        if (unstableAtNanos - evidence.firstNanos() > 0 && evidence.attempts() < ATTEMPTS_IF_UNSTABLE) {
+            own = Math.max(own, 1);
+        }
+        return timeoutsInARow == 0
+                ? own
+                : Math.max(own, timedOutAtNanos + (timeout.toNanos() << (timeoutsInARow - 1)) - now);
+    }
+
+    private static String describe(OutboundPublish sent) {
+        return "the connection fails after publishing to %s (%d bytes, QoS %d%s); the message is retried%s"
+                .formatted(
+                        Printable.of(sent.topic()),
+                        sent.payload().length,
+                        sent.qos().value(),
+                        sent.retain() ? ", retained" : "",
+                        PublishFailure.poisonHint(sent));
+    }
+
+    /** The remote has acknowledged a message. Only one that was sent after the last hang-up says anything new. */
+    public void accepted(long sentAtNanos) {
+        if (lastHangUp == null && !clockStopped) {
+            return;
+        }
+        synchronized (this) {
+            startClock(sentAtNanos);
+            HangUp last = lastHangUp;
+            if (last != null && sentAtNanos - last.lastNanos() > 0) {
+                lastHangUp = null;
+                acceptedAtNanos = sentAtNanos;
+                if (timeoutsInARow > 0) {
+                    // Other timeouts have only waited for this acknowledgement.
+                    turns.endBackOff(sentAtNanos);
+                }
+                timeoutsInARow = 0;
+                turns.accepted();
+            }
+        }
+    }
+
+    /** The remote has acknowledged a retry. That is a <em>recovery</em> if it was the very message that had hung up. */
+    public synchronized void retryAccepted(HangUp hangUp, long offset, long now) {
+        turns.endTurn(now);
+        if (hangUp.byRemote() && hangUp.offset() == offset) {
+            log.debug("{}: the remote has accepted a message after a hang-up; releasing the parked topics", bridge);
+            recoveredAtNanos = now;
+            unstableAtNanos = now;
+            turns.release(now);
+        }
+    }
+}

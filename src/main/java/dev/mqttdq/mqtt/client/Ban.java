@@ -1,0 +1,80 @@
+package dev.mqttdq.mqtt.client;
+
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.mqtt.packet.RemoteException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a broker has banned one of our client IDs for connecting too often, and the limit that prevents the next ban.
+ * MQTT 3.1.1 reports a ban as "not authorized", so there it is a guess, which only slows connects. Thread-safe.
+ */
+final class Ban {
+
+    /** EMQX's {@code flapping_detect} bans the 15th connect of a minute by default. */
+    private static final int LIMIT_AFTER_BAN = 14;
+
+    private static final long LIMIT_NANOS = Duration.ofDays(1).toNanos();
+
+    /** A login that has just worked and is refused after this many connects in a minute may be banned. */
+    private static final int FREQUENT_CONNECTS = 10;
+
+    /** A refusal that outlasts this is more likely a changed password. */
+    private static final long GUESS_NANOS = Duration.ofMinutes(30).toNanos();
+
+    /** Null if there was no ban. */
+    private @Nullable Long bannedAtNanos;
+
+    /** Null once that client is accepted again. */
+    private @Nullable ConnectBudget bannedClient;
+
+    private boolean certain;
+
+    /** Returns whether this failed attempt shows a ban. Call it before the attempt is charged. */
+    synchronized boolean refused(ConnectBudget client, int recentConnects, RemoteException reason, long now) {
+        boolean banned = reason.isBan() || (reason.refusesCredentials() && recentConnects >= FREQUENT_CONNECTS);
+        if (banned) {
+            bannedAtNanos = now;
+            bannedClient = client;
+            certain = reason.isBan();
+        }
+        return banned;
+    }
+
+    synchronized void accepted(ConnectBudget client) {
+        if (client.equals(bannedClient)) {
+            bannedClient = null;
+        }
+    }
+
+    /** Whether refusals are attributed to the ban. */
+    synchronized boolean isActive(long now) {
+        return bannedClient != null && bannedAtNanos != null && now - bannedAtNanos < GUESS_NANOS;
+    }
+
+    private boolean isRecent(long now) {
+        return bannedAtNanos != null && now - bannedAtNanos < LIMIT_NANOS;
+    }
+
+    /** The hard limit for each client ID; 0 for none. */
+    synchronized int connectsPerMinute(BrokerSettings broker, long now) {
+        int configured = broker.link().maxConnectsPerMinute();
+        return configured == 0 && isRecent(now) ? LIMIT_AFTER_BAN : configured;
+    }
+
+    /** Null unless there was a ban within a day. */
+    synchronized @Nullable LinkWarning warning(BrokerSettings broker, long now) {
+        if (!isRecent(now)) {
+            return null;
+        }
+        String event = certain
+                ? " has banned a client ID of this service"
+                : " has refused a working login after frequent connects, which may be a ban";
+        return new LinkWarning(
+                isActive(now) ? LinkWarning.BANNED : "connects_limited",
+                "%s%s; each client ID connects at most %d times a minute"
+                        .formatted(broker.called(), event, connectsPerMinute(broker, now)),
+                "Wait for the ban to end, or lift it at the broker; messages are kept. Set %s.max_connects_per_minute below the broker's limit%s"
+                        .formatted(broker.key(), certain ? "" : ". If there is no ban, check the credentials"));
+    }
+}

@@ -1,0 +1,215 @@
+package dev.mqttdq.mqtt.client;
+
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.value.Profile;
+import dev.mqttdq.mqtt.client.ClosePolicy.State;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the connects of one client ID, which all users of a shared connection draw on. Thread-safe; times are
+ * monotonic nanoseconds.
+ *
+ * <ul>
+ *   <li>A token bucket paces the reconnects, except those of a bad link or a short search that is making progress.
+ *   <li>A hard limit applies to every CONNECT: that of the settings, of a {@link Ban}, and of the provider's profile.
+ * </ul>
+ */
+final class ConnectBudget {
+
+    /** @param status null for the second between two connects at a provider, which is too short to report */
+    record Wait(Duration delay, @Nullable String status) {}
+
+    private static final String WAITING = "waiting for the connect budget, which allows ";
+
+    private static final int CAPACITY = 6;
+    private static final Duration REFILL = Duration.ofSeconds(10);
+
+    /** A nearby broker is not metered, and may drop messages while we are disconnected. */
+    private static final Duration NEARBY_REFILL = Duration.ofSeconds(1);
+
+    /** A connect that follows no close, such as the second one of a persistent session, is paid afterwards. */
+    private static final int MAX_DEBT = 1;
+
+    /** A link is making progress if one of this many connections had an acknowledgement. */
+    private static final int PROGRESS_WINDOW = 8;
+
+    private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final long UNUSED_NANOS = Duration.ofHours(1).toNanos();
+
+    private final Ban ban;
+
+    /** The connects of the last minute, each at the time of its outcome, when the broker has surely counted it. */
+    private final Deque<Long> connects = new ArrayDeque<>();
+
+    /** How the users judged the last close. */
+    private final Set<State> lastClose = EnumSet.noneOf(State.class);
+
+    private double tokens = CAPACITY;
+    private long refilledAtNanos;
+    private int openSockets;
+    private boolean everLost;
+    private boolean lastAccepted;
+    private volatile int closesSinceProgress = PROGRESS_WINDOW;
+
+    ConnectBudget(Ban ban, long now) {
+        this.ban = ban;
+        refilledAtNanos = now;
+    }
+
+    synchronized void opening() {
+        openSockets++;
+    }
+
+    synchronized void closed() {
+        openSockets--;
+    }
+
+    /** Whether a connection or an attempt exists, which further users join at no cost. */
+    synchronized boolean isOpen() {
+        return openSockets > 0;
+    }
+
+    synchronized boolean isUnused(long now) {
+        return openSockets == 0 && now - refilledAtNanos > UNUSED_NANOS;
+    }
+
+    /** Counts a CONNECT toward the hard limit only. */
+    synchronized void count(long now) {
+        forgetOldConnects(now);
+        connects.add(now);
+    }
+
+    /** An attempt has reached the broker, or may have. */
+    synchronized void charge(BrokerSettings broker, boolean accepted, long now) {
+        count(now);
+        refill(broker, now);
+        if (!isFree()) {
+            tokens = Math.max(-MAX_DEBT, tokens - 1);
+        }
+        lastAccepted = accepted;
+    }
+
+    /** The connects of the last minute if the latest one was accepted; otherwise 0. */
+    synchronized int recentConnectsIfAccepted(long now) {
+        forgetOldConnects(now);
+        return lastAccepted ? connects.size() : 0;
+    }
+
+    void progressed() {
+        if (closesSinceProgress != 0) {
+            closesSinceProgress = 0;
+        }
+    }
+
+    /** An accepted connection has ended. Its users {@link #report} next. */
+    synchronized void lost() {
+        everLost = true;
+        lastClose.clear();
+        closesSinceProgress = Math.min(closesSinceProgress, PROGRESS_WINDOW) + 1;
+    }
+
+    synchronized void report(State judgement) {
+        lastClose.add(judgement);
+    }
+
+    private boolean isFree() {
+        return !everLost
+                || (closesSinceProgress <= PROGRESS_WINDOW
+                        && (lastClose.contains(State.INTERRUPTED) || lastClose.contains(State.SEARCHING))
+                        && !lastClose.contains(State.SUSPECTING)
+                        && !lastClose.contains(State.HUNG_UP));
+    }
+
+    /** The wait for a token; zero if there is one, or if the reconnect is free. */
+    synchronized Duration untilToken(BrokerSettings broker, long now) {
+        refill(broker, now);
+        return isFree() || tokens >= 1
+                ? Duration.ZERO
+                : Duration.ofNanos(
+                        (long) Math.ceil((1 - tokens) * refillInterval(broker).toNanos()));
+    }
+
+    /** The wait for the limit per minute; zero if there is none. */
+    private Duration untilBelowLimit(BrokerSettings broker, long now) {
+        forgetOldConnects(now);
+        int limit = ban.connectsPerMinute(broker, now);
+        if (limit == 0 || connects.size() < limit) {
+            return Duration.ZERO;
+        }
+        long decisive =
+                connects.stream().skip(connects.size() - limit).findFirst().orElseThrow();
+        return Duration.ofNanos(decisive + MINUTE_NANOS - now);
+    }
+
+    /** The wait before any CONNECT may be sent. */
+    synchronized Duration untilAllowed(BrokerSettings broker, long now) {
+        Duration wait = untilBelowLimit(broker, now);
+        Profile profile = broker.profile();
+        if (profile == null || connects.isEmpty()) {
+            return wait;
+        }
+        Duration spacing = profile.connectInterval().minusNanos(now - connects.getLast());
+        return spacing.compareTo(wait) > 0 ? spacing : wait;
+    }
+
+    /** Whether a suspect may be sent. After a hang-up, the next one must not leave other topics without a connection. */
+    synchronized boolean canAffordHangUp(BrokerSettings broker, long now) {
+        refill(broker, now);
+        return !(lastClose.contains(State.HUNG_UP) || lastClose.contains(State.SEARCHING))
+                || (tokens >= 1 && untilBelowLimit(broker, now).isZero());
+    }
+
+    /**
+     * Returns null if a user may connect now.
+     *
+     * @param needsToken false for a connect that follows no close, to which only the hard limit applies
+     */
+    synchronized @Nullable Wait request(BrokerSettings broker, boolean needsToken, long now) {
+        Duration token = needsToken ? untilToken(broker, now) : Duration.ZERO;
+        Duration delay = Collections.max(List.of(token, untilAllowed(broker, now)));
+        if (delay.isZero() || isOpen()) {
+            return null;
+        }
+        if (!untilBelowLimit(broker, now).isZero()) {
+            return new Wait(
+                    delay,
+                    WAITING
+                            + "%d connects a minute (%s.max_connects_per_minute)"
+                                    .formatted(ban.connectsPerMinute(broker, now), broker.key()));
+        }
+        return new Wait(
+                delay,
+                token.isZero()
+                        ? null
+                        : WAITING + "one reconnect every "
+                                + refillInterval(broker).toSeconds() + " s");
+    }
+
+    private void forgetOldConnects(long now) {
+        while (!connects.isEmpty() && now - connects.getFirst() >= MINUTE_NANOS) {
+            connects.removeFirst();
+        }
+    }
+
+    private void refill(BrokerSettings broker, long now) {
+        // Users on other threads may have read the clock a moment earlier.
+        long elapsed = Math.max(0, now - refilledAtNanos);
+        tokens = Math.min(
+                CAPACITY, tokens + (double) elapsed / refillInterval(broker).toNanos());
+        refilledAtNanos += elapsed;
+    }
+
+    /** {@code max_reconnect_delay_s} is the operator's bound on any wait, so it also speeds up the bucket. */
+    private static Duration refillInterval(BrokerSettings broker) {
+        Duration interval = broker.isLocal() || broker.certificates() != null ? NEARBY_REFILL : REFILL;
+        Duration longest = broker.link().maxReconnectDelay();
+        return longest != null && longest.compareTo(interval) < 0 ? longest : interval;
+    }
+}

@@ -1,0 +1,59 @@
+package dev.mqttdq.mqtt.client;
+
+import dev.mqttdq.mqtt.packet.RemoteException;
+
+/**
+ * The facts about a user's messages that the {@link ClosePolicy} needs. The defaults describe a user that never
+ * suspects a message. Called on the user's loop.
+ */
+public interface Workload {
+
+    /** What the user had in flight at a close. */
+    enum InFlight {
+        NONE,
+        /** Several packets, or one beside those of other users. */
+        SEVERAL,
+        /** One message, and nothing else on the connection. */
+        ALONE,
+        /** The same for the retry of a parked message. */
+        RETRY
+    }
+
+    /** Whether messages are in flight, or wait for a connection. */
+    boolean hasMessages();
+
+    /** Called first at each close of an accepted connection. */
+    default InFlight interrupted(RemoteException reason) {
+        return InFlight.NONE;
+    }
+
+    /** Whether every packet in flight is younger than a round trip, or has its PUBREC. */
+    default boolean isTooEarlyForReaction() {
+        return false;
+    }
+
+    /** Counts the close against the messages in flight, and returns their highest count. */
+    default int countClose() {
+        return 0;
+    }
+
+    /** Whether the remote has recently accepted a message that had hung up. */
+    default boolean hasRecentRecovery() {
+        return false;
+    }
+
+    /** Whether so few topics are parked that finding one more may use free reconnects. */
+    default boolean hasFewParkedTopics() {
+        return false;
+    }
+
+    /** Keeps the packets in flight for a persistent session; false if they cannot be resumed. */
+    default boolean suspendSession() {
+        return false;
+    }
+
+    /** Records the close against the lone message. True if its defect is proven or its timeout has expired. */
+    default boolean recordHangUp(RemoteException reason) {
+        return false;
+    }
+}
