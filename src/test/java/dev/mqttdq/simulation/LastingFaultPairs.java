@@ -183,7 +183,7 @@ final class LastingFaultPairs {
 
         @Override
         public void begin(Duration length) {
-            connects.resetPeak();
+
             connects.bans = true;
             cuts.begin(length);
         }

@@ -20,6 +20,7 @@ final class Liveness {
 
     private static final Duration LENGTH = Duration.ofSeconds(110);
     private static final Duration MAX_DELAY = Duration.ofMinutes(1);
+    private static final int SEEDS_PER_PAIR = 5;
 
     /** A status may be ok for a moment, for example between a connect and the next close. */
     private static final Duration MAX_OK_WHILE_STUCK = Duration.ofSeconds(10);
@@ -47,6 +48,7 @@ final class Liveness {
         Duration length = faults.stream().map(LastingFault::extraTime).reduce(LENGTH, Duration::plus);
         startNanos = world.scheduler.nanoTime();
         running = true;
+        world.remote.policy(ConnectWatch.class).resetPeak();
         for (LastingFault fault : faults) {
             world.trace.fault(fault.event() + " for " + length.toSeconds() + " s");
             ledger.reach.occurred(fault.event());
@@ -65,16 +67,28 @@ final class Liveness {
     private void chooseFaults() {
         List<LastingFault> candidates = new ArrayList<>(new LastingBridgeFaults(world, hosts).all());
         candidates.addAll(new LastingClientFaults(world, hosts).all());
-        candidates.addAll(new LastingFaultPairs(world, hosts).all());
-        String only = System.getProperty("simulation.lasting", "");
-        Collections.shuffle(candidates, world.lastingChoice);
-        candidates.removeIf(fault -> !fault.applies() || !fault.event().name().contains(only));
+
+        candidates = applicable(candidates);
         for (LastingFault next :
                 candidates.subList(0, Math.min(candidates.size(), 1 + world.lastingChoice.nextInt(2)))) {
             if (faults.stream().allMatch(chosen -> chosen.combinesWith(next) && next.combinesWith(chosen))) {
                 faults.add(next);
             }
         }
+        List<LastingFault> pairs = applicable(new LastingFaultPairs(world, hosts).all());
+        if (!pairs.isEmpty() && (faults.isEmpty() || world.lastingChoice.nextInt(SEEDS_PER_PAIR) == 0)) {
+            faults.clear();
+            faults.add(pairs.get(0));
+        }
+    }
+
+    /** In random order. */
+    private List<LastingFault> applicable(List<LastingFault> all) {
+        String only = System.getProperty("simulation.lasting", "");
+        List<LastingFault> candidates = new ArrayList<>(all);
+        Collections.shuffle(candidates, world.lastingChoice);
+        candidates.removeIf(fault -> !fault.applies() || !fault.event().name().contains(only));
+        return candidates;
     }
 
     /** With a window of one, a link that is cut often carries a message only every few round trips. */
@@ -118,7 +132,8 @@ final class Liveness {
                     && faults.stream().noneMatch(fault -> fault.isProcessing(message))) {
                 stuck = true;
                 ledger.require(
-                        now - startNanos <= held(message).toNanos() + limit,
+                        now - startNanos
+                                <= held(message).plus(connectLimitDelay()).toNanos() + limit,
                         "no progress during %s: %s still waits; status: %s",
                         this,
                         message,
@@ -133,6 +148,20 @@ final class Liveness {
                     route,
                     this);
         }
+    }
+
+    /** With a limit on connects, a fault that closes connections can use up the connects of a minute at once. */
+    private Duration connectLimitDelay() {
+        boolean limited = world.scenario
+                        .configuration(Scenario.MAIN_HOST)
+                        .remotes()
+                        .get("r")
+                        .link()
+                        .maxConnectsPerMinute()
+                > 0;
+        return limited && world.remote.policy(ConnectWatch.class).peakPerMinute() >= Scenario.CONNECTS_PER_MINUTE
+                ? Duration.ofMinutes(1)
+                : Duration.ZERO;
     }
 
     private Duration held(Message message) {

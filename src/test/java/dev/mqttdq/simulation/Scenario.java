@@ -28,6 +28,7 @@ final class Scenario {
     /** The simulated remote enforces it if there is a profile. */
     static final int PROFILE_RATE = 40;
 
+    static final int CONNECTS_PER_MINUTE = 14;
     static final int MAX_PACKET_BYTES = 10_000;
     static final String QUEUE = "jobs";
 
@@ -111,7 +112,7 @@ final class Scenario {
             Map.entry("connect_timeout_s", List.of(8)),
             Map.entry("connections", List.of(0, 1, 2)),
             Map.entry("max_reconnect_delay_s", List.of(2)),
-            Map.entry("max_connects_per_minute", List.of(0, 14)),
+            Map.entry("max_connects_per_minute", List.of(0, CONNECTS_PER_MINUTE)),
             Map.entry("max_bytes_per_second", List.of(0, "100KB")),
             Map.entry("max_packet_size", List.of("auto", MAX_PACKET_BYTES)),
             Map.entry("fallback_servers", List.of("[\"127.0.0.1:" + FALLBACK_PORT + "\"]")),
