@@ -82,6 +82,11 @@ drain:
   # Drain timeout. Remaining messages stay on the volume until the replica returns.
   deadlineSeconds: 60
 
+# The set of default settings, which overrides the one in config. Use v2 for a new release: v1 does not verify the
+# certificates of brokers. If this is empty and you leave config alone, then application, extraArgs, extraEnv,
+# extraEnvFrom and queues.listener.enabled each select v1, so that an upgrade keeps its client IDs.
+defaults: ""
+
 # The configuration file, in HOCON. Changes apply without a restart. The value "${EMQXDQ_NAME}" is read from the key
 # EMQXDQ_NAME of the Secret in secrets.environment.
 config: |
@@ -115,7 +120,7 @@ config: |
   # }
 
 # Spring properties, stored as application.yaml in the same ConfigMap. They override config field by field. Log levels
-# and the settings that config can hold are hot-reloaded; other properties require a restart.
+# and the settings that config can hold are hot-reloaded; a change of any other property restarts the pods.
 application: {}
 
 configCheck:
@@ -143,6 +148,12 @@ queues:
       annotations: {}
       # Cluster or Local, if the type is not ClusterIP.
       externalTrafficPolicy: ""
+      # Node port of queues.listener.port, if the type is not ClusterIP. With 0, Kubernetes chooses one.
+      nodePort: 0
+      # The same for queues.listener.tls.port.
+      tlsNodePort: 0
+      # CIDR blocks that may connect, if the type is LoadBalancer. An empty list allows all.
+      loadBalancerSourceRanges: []
 
 # Names of Secrets. With the disk engine, pods also start if these do not exist.
 secrets:
@@ -155,7 +166,8 @@ secrets:
   generateLogin: false
   # Secret with the EMQXDQ_... keys that the configuration refers to. Defaults to the full name plus -environment.
   environment: ""
-  # Mounts both Secrets and the SASL Secret as files instead of exposing them as environment variables.
+  # Mounts both Secrets and the SASL Secret as files instead of exposing them as environment variables. New and changed
+  # EMQXDQ_... keys then apply without a restart.
   asFiles: false
 
 # The volume of each replica. An upgrade that changes these values is refused.
@@ -170,6 +182,8 @@ persistence:
     - ReadWriteOnce
   # Annotations of the volume claims.
   annotations: {}
+  # An existing PersistentVolumeClaim for a single replica. It replaces the other values of persistence.
+  existingClaim: ""
 
 # The REST API and web UI, on port 8080.
 service:
@@ -177,6 +191,35 @@ service:
   type: ClusterIP
   # Annotations of the Service.
   annotations: {}
+  # Node port, if the type is not ClusterIP. With 0, Kubernetes chooses one.
+  nodePort: 0
+  # CIDR blocks that may connect, if the type is LoadBalancer. An empty list allows all.
+  loadBalancerSourceRanges: []
+
+# HTTPS on the ports 8080 and 8081, with the disk engine. See docs/install/kubernetes.md#https
+https:
+  # Secret with tls.crt and tls.key. New connections use a renewed certificate. Empty disables HTTPS.
+  secretName: ""
+  # Key of the CA certificate in that Secret, such as ca.crt, with which replicas and the ServiceMonitor verify the
+  # certificate. Required in a cluster.
+  caKey: ""
+
+# An Ingress for the REST API and web UI.
+ingress:
+  # Creates the Ingress.
+  enabled: false
+  # Defaults to the cluster's default IngressClass.
+  ingressClassName: ""
+  # Annotations of the Ingress.
+  annotations: {}
+  # Host names, such as [mqtt-dq.example.com].
+  hosts: []
+  # Path of each rule.
+  path: /
+  # Prefix, Exact or ImplementationSpecific.
+  pathType: Prefix
+  # TLS entries of the Ingress, each with hosts and secretName.
+  tls: []
 
 # The ServiceAccount of the pods.
 serviceAccount:
@@ -198,6 +241,12 @@ rbac:
 
 # Timeout of the startup probe. Recovering a large backlog after a crash can take minutes on a slow disk.
 startupTimeoutSeconds: 1800
+# Timings of the startup probe. The default is {periodSeconds: 5}, with a failureThreshold that fits startupTimeoutSeconds.
+startupProbe: {}
+# Timings of the liveness probe. The default is {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}.
+livenessProbe: {}
+# Timings of the readiness probe. The default is {periodSeconds: 5, timeoutSeconds: 5}.
+readinessProbe: {}
 
 # Time to settle in-flight messages and close the store. terminationGracePeriodSeconds is this plus the drain timeout.
 shutdownTimeoutSeconds: 60
@@ -269,6 +318,8 @@ serviceMonitor:
   enabled: false
   # Scrape interval.
   interval: 30s
+  # TLS settings of an HTTPS scrape. By default, the certificate is verified only with https.caKey.
+  tlsConfig: {}
   # Labels by which your Prometheus selects it.
   labels: {}
 
@@ -290,8 +341,8 @@ dashboard:
   # Annotations of the ConfigMap, such as the sidecar's folder annotation.
   annotations: {}
 
-# "helm test" checks that every replica is ready and accepted its configuration and, given a login Secret, that the
-# cluster is complete. With Kafka, it checks one replica, the cluster and the engine.
+# "helm test" checks that every replica is ready, accepted its configuration and has its variables and, given a login
+# Secret, that the cluster is complete. With Kafka, it checks one replica, the cluster and the engine.
 tests:
   # An image with sh, wget, grep, tr and base64.
   image: busybox:1.37
@@ -315,6 +366,8 @@ tolerations: []
 topologySpreadConstraints: []
 # PriorityClass of the pods.
 priorityClassName: ""
+# Entries for /etc/hosts of the pods, each with ip and hostnames.
+hostAliases: []
 # Additional arguments, such as --logging.structured.format.console=ecs.
 extraArgs: []
 # Additional environment variables.

@@ -56,6 +56,11 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- if .Values.queues.listener.enabled }}{{ .Values.queues.listener.tls.secretName }}{{ end }}
 {{- end }}
 
+{{/* The volume claim of pod 0. */}}
+{{- define "mqtt-dq.firstClaim" -}}
+{{- .Values.persistence.existingClaim | default (printf "data-%s-0" (include "mqtt-dq.fullname" .)) }}
+{{- end }}
+
 {{- define "mqtt-dq.image" -}}
 {{- with .Values.image }}
 {{- if .digest }}{{ .repository }}@{{ .digest }}{{ else }}{{ .repository }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
@@ -89,18 +94,26 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 {{- $application = mergeOverwrite $application (dict "mqtt-dq" (dict "cluster" (dict "enabled" true "peers" $peers))) }}
 {{- end }}
+{{- with .Values.defaults }}
+{{- $application = mergeOverwrite $application (dict "mqtt-dq" (dict "defaults" .)) }}
+{{- end }}
 {{- with $application }}{{ toYaml . }}{{ end }}
 {{- end }}
 
-{{- define "mqtt-dq.configData" -}}
+{{/* The key bridges.conf. */}}
+{{- define "mqtt-dq.config" -}}
 {{- /* A release that leaves config alone and has its bridges or queues elsewhere must not switch to v2 through an upgrade. */ -}}
 {{- $config := .Values.config -}}
 {{- $isDefault := eq (regexReplaceAll `#.*|\s` $config "") `defaults=v2local{server="mosquitto:1883"}remotes{}bridges{}` -}}
 {{- if and $isDefault (or .Values.application .Values.extraArgs .Values.extraEnv .Values.extraEnvFrom .Values.queues.listener.enabled) -}}
 {{- $config = trimPrefix "defaults = v2\n" $config -}}
 {{- end -}}
+{{- $config }}
+{{- end }}
+
+{{- define "mqtt-dq.configData" -}}
 bridges.conf: |
-  {{- $config | nindent 2 }}
+  {{- include "mqtt-dq.config" . | nindent 2 }}
 {{- with include "mqtt-dq.application" . }}
 application.yaml: |
   {{- . | nindent 2 }}

@@ -65,6 +65,10 @@ spec:
       {{- if not .Values.serviceAccount.create }}
       serviceAccountName: {{ include "mqtt-dq.serviceAccountName" . }}
       {{- end }}
+      {{- with .Values.hostAliases }}
+      hostAliases:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       {{- with include "mqtt-dq.hookScheduling" . | trim }}
       {{- nindent 6 . }}
       {{- end }}
@@ -107,8 +111,11 @@ spec:
             {{- if and $migrate (include "mqtt-dq.kafkaTlsVolume" .) }}
             - {name: kafka-tls, mountPath: /kafka-tls, readOnly: true}
             {{- end }}
-            {{- if and $migrate (include "mqtt-dq.listenerTls" .) }}
+            {{- if include "mqtt-dq.listenerTls" . }}
             - {name: listener-tls, mountPath: /listener-tls, readOnly: true}
+            {{- end }}
+            {{- if (.Values.https).secretName }}
+            - {name: https, mountPath: /https, readOnly: true}
             {{- end }}
             {{- if include "mqtt-dq.tokenVolume" . }}
             - {name: broker-token, mountPath: /var/run/secrets/mqtt-dq, readOnly: true}
@@ -125,13 +132,16 @@ spec:
         {{- if $migrate }}
         - name: data
           persistentVolumeClaim:
-            claimName: data-{{ include "mqtt-dq.fullname" . }}-0
+            claimName: {{ include "mqtt-dq.firstClaim" . }}
         {{- include "mqtt-dq.kafkaTlsVolume" . | nindent 8 }}
-        {{- with include "mqtt-dq.listenerTls" . }}
-        - {name: listener-tls, secret: {secretName: {{ quote . }}}}
-        {{- end }}
         {{- else }}
         - {name: data, emptyDir: {sizeLimit: 64Mi}}
+        {{- end }}
+        {{- with include "mqtt-dq.listenerTls" . }}
+        - {name: listener-tls, secret: {secretName: {{ quote . }}, optional: {{ not $migrate }}}}
+        {{- end }}
+        {{- with (.Values.https).secretName }}
+        - {name: https, secret: {secretName: {{ quote . }}, optional: true}}
         {{- end }}
         - {name: tmp, emptyDir: {sizeLimit: 64Mi}}
         {{- if .Values.secrets.asFiles }}

@@ -4,7 +4,9 @@
 metadata:
   labels:
     {{- merge (include "mqtt-dq.selectorLabels" . | fromYaml) (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml | nindent 4 }}
-  {{- with .Values.podAnnotations }}
+  {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
+  {{- with include "mqtt-dq.startupChecksum" . }}{{ $_ := set $annotations "checksum/startup-properties" . }}{{ end }}
+  {{- with $annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -18,6 +20,10 @@ spec:
   {{- end }}
   {{- with .Values.priorityClassName }}
   priorityClassName: {{ . }}
+  {{- end }}
+  {{- with .Values.hostAliases }}
+  hostAliases:
+    {{- toYaml . | nindent 4 }}
   {{- end }}
   terminationGracePeriodSeconds: {{ add .Values.shutdownTimeoutSeconds (ternary .Values.drain.deadlineSeconds 0 (and .Values.drain.enabled (not $kafka))) }}
   securityContext:
@@ -51,26 +57,15 @@ spec:
           containerPort: {{ . }}
         {{- end }}
         {{- end }}
+      {{- $period := (.Values.startupProbe).periodSeconds | default 5 }}
+      {{- $attempts := div (add .Values.startupTimeoutSeconds $period -1) $period }}
       # Recovering a large backlog after a crash can take minutes.
       startupProbe:
-        httpGet:
-          path: /actuator/health/liveness
-          port: management
-        periodSeconds: 5
-        failureThreshold: {{ div (add .Values.startupTimeoutSeconds 4) 5 }}
+        {{- include "mqtt-dq.probe" (list . "liveness" .Values.startupProbe (dict "periodSeconds" 5 "failureThreshold" $attempts)) | nindent 8 }}
       livenessProbe:
-        httpGet:
-          path: /actuator/health/liveness
-          port: management
-        periodSeconds: 10
-        timeoutSeconds: 5
-        failureThreshold: 6
+        {{- include "mqtt-dq.probe" (list . "liveness" .Values.livenessProbe (dict "periodSeconds" 10 "timeoutSeconds" 5 "failureThreshold" 6)) | nindent 8 }}
       readinessProbe:
-        httpGet:
-          path: /actuator/health/readiness
-          port: management
-        periodSeconds: 5
-        timeoutSeconds: 5
+        {{- include "mqtt-dq.probe" (list . "readiness" .Values.readinessProbe (dict "periodSeconds" 5 "timeoutSeconds" 5)) | nindent 8 }}
       securityContext:
         {{- toYaml .Values.containerSecurityContext | nindent 8 }}
       resources:
@@ -93,6 +88,9 @@ spec:
         - name: listener-tls
           mountPath: /listener-tls
           readOnly: true
+        {{- end }}
+        {{- if (.Values.https).secretName }}
+        - {name: https, mountPath: /https, readOnly: true}
         {{- end }}
         {{- if include "mqtt-dq.kafkaTlsVolume" . }}
         - {name: kafka-tls, mountPath: /kafka-tls, readOnly: true}
@@ -121,8 +119,13 @@ spec:
       secret:
         secretName: {{ . }}
     {{- end }}
+    {{- with (.Values.https).secretName }}
+    - {name: https, secret: {secretName: {{ quote . }}}}
+    {{- end }}
     {{- if $kafka }}
     - {name: data, emptyDir: {sizeLimit: 64Mi}}
+    {{- else if .Values.persistence.existingClaim }}
+    - {name: data, persistentVolumeClaim: {claimName: {{ quote .Values.persistence.existingClaim }}}}
     {{- end }}
     {{- with include "mqtt-dq.kafkaTlsVolume" . }}
     {{- . | nindent 4 }}
@@ -149,4 +152,15 @@ spec:
   topologySpreadConstraints:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+{{- end }}
+
+{{/* Takes the root context, the health group, the user's timings and the default timings. */}}
+{{- define "mqtt-dq.probe" -}}
+httpGet:
+  path: /actuator/health/{{ index . 1 }}
+  port: management
+  {{- if eq (include "mqtt-dq.scheme" (list (first .) "management.server")) "https" }}
+  scheme: HTTPS
+  {{- end }}
+{{ mergeOverwrite (index . 3) (index . 2 | default dict) | toYaml }}
 {{- end }}

@@ -85,6 +85,20 @@ env:
   {{- end }}
   {{- end }}
   {{- end }}
+  {{- if (.Values.https).secretName }}
+  - name: SERVER_SSL_BUNDLE
+    value: https
+  - name: SPRING_SSL_BUNDLE_PEM_HTTPS_KEYSTORE_CERTIFICATE
+    value: file:/https/tls.crt
+  - name: SPRING_SSL_BUNDLE_PEM_HTTPS_KEYSTORE_PRIVATEKEY
+    value: file:/https/tls.key
+  {{- with .Values.https.caKey }}
+  - name: SPRING_SSL_BUNDLE_PEM_HTTPS_TRUSTSTORE_CERTIFICATE
+    value: file:/https/{{ . }}
+  {{- end }}
+  - name: SPRING_SSL_BUNDLE_PEM_HTTPS_RELOADONUPDATE
+    value: "true"
+  {{- end }}
   {{- with .Values.extraEnv }}
   {{- toYaml . | nindent 2 }}
   {{- end }}

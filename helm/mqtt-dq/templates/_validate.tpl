@@ -14,10 +14,26 @@
 {{- fail "queues.listener.tls.port requires queues.listener.tls.secretName, and must differ from queues.listener.port." }}
 {{- end }}
 {{- end }}
+{{- if and .Values.defaults (hasKey (include "mqtt-dq.springProperties" . | fromJson) "mqttdq.defaults") }}
+{{- fail "Set either defaults or the property mqtt-dq.defaults, not both." }}
+{{- end }}
+{{- if and .Values.persistence.existingClaim (not $kafka) (gt (int .Values.replicaCount) 1) }}
+{{- fail "persistence.existingClaim requires replicaCount 1, because replicas cannot share a volume." }}
+{{- end }}
+{{- include "mqtt-dq.validateHttps" . }}
+{{- include "mqtt-dq.validateServices" . }}
 {{- if $kafka }}{{ include "mqtt-dq.validateKafka" . }}{{ end }}
 {{- with and $connected (not $kafka) (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "mqtt-dq.fullname" .)) }}
-{{- $claim := first .spec.volumeClaimTemplates }}
-{{- $current := dict "size" $claim.spec.resources.requests.storage "storageClassName" $claim.spec.storageClassName "accessModes" $claim.spec.accessModes "annotations" $claim.metadata.annotations }}
+{{- $existing := "" }}
+{{- $current := dict }}
+{{- range .spec.volumeClaimTemplates }}
+{{- $current = dict "size" .spec.resources.requests.storage "storageClassName" .spec.storageClassName "accessModes" .spec.accessModes "annotations" .metadata.annotations }}
+{{- else }}
+{{- range .spec.template.spec.volumes }}{{ if eq .name "data" }}{{ $existing = .persistentVolumeClaim.claimName }}{{ end }}{{ end }}
+{{- end }}
+{{- if ne $existing ($.Values.persistence.existingClaim | default "") }}
+{{- fail (printf "persistence.existingClaim cannot change from %q: the backlog would stay on the former volume. Let it drain, then delete the StatefulSet and upgrade again." $existing) }}
+{{- end }}
 {{- range $key, $old := $current }}
 {{- $new := get $.Values.persistence $key }}
 {{- $same := eq (toJson ($old | default "")) (toJson ($new | default "")) }}
@@ -30,6 +46,33 @@
 {{- if and $connected (not $kafka) .Release.IsUpgrade (lookup "apps/v1" "Deployment" .Release.Namespace (include "mqtt-dq.fullname" .)) }}
 {{- fail "engine.type cannot change to disk: the backlog would stay in Kafka. Let it drain, then delete the Deployment and upgrade again." }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "mqtt-dq.validateHttps" -}}
+{{- $https := .Values.https | default dict }}
+{{- if not $https.secretName }}
+{{- if $https.caKey }}{{ fail "https.caKey requires https.secretName." }}{{ end }}
+{{- else if include "mqtt-dq.kafka" . }}
+{{- fail "https.secretName must be empty if engine.type is kafka, whose pods call each other by IP address. Terminate TLS at an ingress." }}
+{{- else if and (include "mqtt-dq.clustered" .) (not $https.caKey) }}
+{{- fail "https.caKey is required in a cluster, because the replicas verify each other's certificate." }}
+{{- end }}
+{{- end }}
+
+{{- define "mqtt-dq.validateServices" -}}
+{{- $listener := .Values.queues.listener }}
+{{- range $name, $service := dict "service" .Values.service "queues.listener.service" $listener.service }}
+{{- if and (or $service.nodePort $service.tlsNodePort) (or (eq $service.type "ClusterIP") $service.perReplica) }}
+{{- fail (printf "A node port in %s requires the type NodePort or LoadBalancer, and one Service for all replicas." $name) }}
+{{- else if and $service.loadBalancerSourceRanges (ne $service.type "LoadBalancer") }}
+{{- fail (printf "%s.loadBalancerSourceRanges requires the type LoadBalancer." $name) }}
+{{- end }}
+{{- end }}
+{{- if and $listener.service.tlsNodePort (not $listener.tls.port) }}
+{{- fail "queues.listener.service.tlsNodePort requires queues.listener.tls.port." }}
+{{- else if and (.Values.ingress).enabled (not .Values.ingress.hosts) }}
+{{- fail "ingress.hosts is required if ingress.enabled is true." }}
 {{- end }}
 {{- end }}
 
@@ -54,9 +97,9 @@
 {{- end }}
 {{- end }}
 {{- else }}
-{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name) }}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (include "mqtt-dq.firstClaim" .) }}
 {{- if and $claim (eq $backlog "none") }}
-{{- fail (printf "The volume data-%s-0 may hold messages. Set engine.diskBacklog to migrate or abandon. %s" $name $see) }}
+{{- fail (printf "The volume %s may hold messages. Set engine.diskBacklog to migrate or abandon. %s" (include "mqtt-dq.firstClaim" .) $see) }}
 {{- else if eq $backlog "migrate" }}
 {{- if ((lookup "apps/v1" "StatefulSet" .Release.Namespace $name).spec).replicas }}
 {{- fail (print "Cannot migrate while the StatefulSet runs. Upgrade to replicaCount=0 first. " $see) }}

@@ -24,6 +24,10 @@ spec:
   {{- with $listener.service.externalTrafficPolicy }}
   externalTrafficPolicy: {{ . }}
   {{- end }}
+  {{- with $listener.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
   selector:
     {{- include "mqtt-dq.selectorLabels" $ | nindent 4 }}
     {{- if . }}
@@ -33,10 +37,16 @@ spec:
     - name: queues
       port: {{ $listener.port }}
       targetPort: queues
+      {{- with $listener.service.nodePort }}
+      nodePort: {{ . }}
+      {{- end }}
     {{- with $listener.tls.port }}
     - name: queues-tls
       port: {{ . }}
       targetPort: queues-tls
+      {{- with $listener.service.tlsNodePort }}
+      nodePort: {{ . }}
+      {{- end }}
     {{- end }}
 {{- end }}
 {{- end }}

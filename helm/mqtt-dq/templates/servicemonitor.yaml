@@ -18,4 +18,18 @@ spec:
     - port: management
       path: /actuator/prometheus
       interval: {{ .Values.serviceMonitor.interval }}
+      {{- if eq (include "mqtt-dq.scheme" (list . "management.server")) "https" }}
+      scheme: https
+      tlsConfig:
+        {{- if .Values.serviceMonitor.tlsConfig }}
+        {{- toYaml .Values.serviceMonitor.tlsConfig | nindent 8 }}
+        {{- else if (.Values.https).caKey }}
+        serverName: {{ include "mqtt-dq.fullname" . }}.{{ .Release.Namespace }}.svc
+        ca:
+          secret: {name: {{ quote .Values.https.secretName }}, key: {{ quote .Values.https.caKey }}}
+        {{- else }}
+        # The chart knows neither the CA nor a name of the certificate. A scrape sends no credentials.
+        insecureSkipVerify: true
+        {{- end }}
+      {{- end }}
 {{- end }}

@@ -20,6 +20,7 @@ spec:
       {{- include "mqtt-dq.selectorLabels" . | nindent 6 }}
   template:
     {{- include "mqtt-dq.podTemplate" . | nindent 4 }}
+  {{- if not .Values.persistence.existingClaim }}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -36,4 +37,5 @@ spec:
         resources:
           requests:
             storage: {{ .Values.persistence.size }}
+  {{- end }}
 {{- end }}

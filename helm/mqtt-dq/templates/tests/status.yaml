@@ -1,3 +1,7 @@
+{{- $api := include "mqtt-dq.scheme" (list . "server") }}
+{{- $management := include "mqtt-dq.scheme" (list . "management.server") }}
+{{- /* Like the kubelet's probes, BusyBox's wget cannot verify a certificate. */}}
+{{- $wget := ternary "wget --no-check-certificate" "wget" (has "https" (list $api $management)) -}}
 apiVersion: v1
 kind: Pod
 metadata:
@@ -29,7 +33,7 @@ spec:
           value: "{{ range until (int .Values.replicaCount) }}{{ include "mqtt-dq.fullname" $ }}-{{ . }}.{{ include "mqtt-dq.fullname" $ }}-headless {{ end }}"
           {{- end }}
         - name: API
-          value: http://{{ include "mqtt-dq.fullname" . }}:8080/api/v5/plugin_api/emqx_bridge_mqtt_dq
+          value: {{ $api }}://{{ include "mqtt-dq.fullname" . }}:8080/api/v5/plugin_api/emqx_bridge_mqtt_dq
         - name: LOGIN_USERNAME
           valueFrom:
             secretKeyRef:
@@ -49,15 +53,18 @@ spec:
           fail() { echo "$1"; exit 1; }
           [ -n "$REPLICAS" ] || fail "The release has no replicas"
           for replica in $REPLICAS; do
-            wget -q -T 30 -O /dev/null "http://$replica:8081/actuator/health/readiness" || fail "$replica is not ready"
-            metrics=$(wget -q -T 30 -O - "http://$replica:8081/actuator/prometheus") || fail "$replica returned no metrics"
+            {{ $wget }} -q -T 30 -O /dev/null "{{ $management }}://$replica:8081/actuator/health/readiness" || fail "$replica is not ready"
+            metrics=$({{ $wget }} -q -T 30 -O - "{{ $management }}://$replica:8081/actuator/prometheus") || fail "$replica returned no metrics"
             if echo "$metrics" | grep -q '^mqtt_dq_config_rejected.* 1'; then
               fail "$replica rejected its configuration. Run: kubectl describe configmap {{ include "mqtt-dq.fullname" . }}"
+            fi
+            if echo "$metrics" | grep -q '^mqtt_dq_config_unset_variables.* [1-9]'; then
+              fail "$replica lacks a variable that its configuration uses. Run: kubectl describe configmap {{ include "mqtt-dq.fullname" . }}"
             fi
           done
           if [ -n "${LOGIN_PASSWORD:-}" ]; then
             login=$(printf '%s:%s' "$LOGIN_USERNAME" "$LOGIN_PASSWORD" | base64 | tr -d '\n')
-            status=$(wget -q -T 30 -O - --header "Authorization: Basic $login" "$API/status")
+            status=$({{ $wget }} -q -T 30 -O - --header "Authorization: Basic $login" "$API/status")
             echo "$status"
             case $status in *'"complete":true'*) ;; *) fail "The cluster is incomplete: see failed_nodes" ;; esac
             {{- if include "mqtt-dq.kafka" . }}
@@ -66,7 +73,7 @@ spec:
           fi
           {{- range $bridge, $topic := .Values.tests.verify }}
           [ -n "${login:-}" ] || fail "tests.verify requires the login Secret"
-          result=$(wget -q -T 60 -O - --header "Authorization: Basic $login" --post-data '' \
+          result=$({{ $wget }} -q -T 60 -O - --header "Authorization: Basic $login" --post-data '' \
             "$API/bridges/{{ urlquery $bridge }}/verify?timeout_s=45&topic={{ urlquery $topic }}") ||
             fail "Cannot verify {{ urlquery $bridge }}: check that this bridge exists and forwards the topic"
           echo "$result"

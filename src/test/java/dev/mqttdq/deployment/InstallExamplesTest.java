@@ -43,8 +43,9 @@ class InstallExamplesTest {
 
         Object image = at(resources, "StatefulSet/mqtt-dq", "spec", "template", "spec", "containers", 0, "image");
         assertThat(container.text()).contains("\ndocker push " + image + "\n");
-        assertValid(
-                (String) at(resources, "ConfigMap/mqtt-dq", "data", "bridges.conf"), Set.of("EMQXDQ_CLOUD_PASSWORD"));
+        Object data = at(resources, "ConfigMap/mqtt-dq", "data");
+        assertThat(at(data, "application.yaml")).isEqualTo("mqtt-dq:\n  defaults: v2\n");
+        assertValid("defaults = v2\n" + at(data, "bridges.conf"), Set.of("EMQXDQ_CLOUD_PASSWORD"));
     }
 
     @Test

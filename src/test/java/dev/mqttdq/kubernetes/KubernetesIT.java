@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -39,6 +40,14 @@ class KubernetesIT {
     private static final String MAX_INFLIGHT = "/bridges/north/max_inflight";
     private static final String INVALID = "bridges.north.remote_qos = 7";
     private static final String OFFLINE = "bridges.north.remote = offline\n";
+    private static final String WITH_FILES = """
+            defaults: v2
+            secrets: {asFiles: true}
+            extraVolumes: [{name: tls, secret: {secretName: mqtt-dq-tls}}]
+            extraVolumeMounts: [{name: tls, mountPath: /tls, readOnly: true}]
+            """;
+    private static final String SERVER_SSL =
+            "application: {server: {ssl: {certificate: 'file:/tls/tls.crt', certificate-private-key: 'file:/tls/tls.key'}}}";
 
     @Test
     @Tag("ci")
@@ -183,11 +192,151 @@ class KubernetesIT {
     private static void volumeGrowsWithoutARestart(Site site) {
         PodProcess before = site.pod(0);
 
+        String revision = site.revision();
+
         Shell.run(site.documented("Resize the volumes"));
 
         assertThat(site.kubectl("get pvc data-mqtt-dq-0 -o jsonpath={.spec.resources.requests.storage}"))
                 .isEqualTo("50Gi");
+
+        assertThat(Shell.runFailing(site.documented("Roll back"))).contains("updates to statefulset spec");
+        Shell.run(site.documented("Roll back across a resize").replace("$REVISION", revision));
+
+        assertThat(site.kubectl("get statefulset mqtt-dq -o jsonpath={..requests.storage}"))
+                .isEqualTo("10Gi");
         assertThat(site.pod(0)).isSameAs(before);
+    }
+
+    @Test
+    void laterChangesTakeEffectOrAreReported(Kubelet kubelet) {
+        Site site = new Site(kubelet, "later");
+        try (Traffic traffic = new Traffic()) {
+            bridgesInApplicationGetTheChosenDefaults(site);
+            traffic.begin();
+            noEndpointLogsAWarning(site);
+            aNewVariableIsReported(site);
+            handWrittenHttpsRestartsThePod(site, traffic);
+            aLateSecretFileIsRead(site, traffic);
+            aStartupPropertyInAnEditIsReportedAsPending(site);
+            replicasSwitchToHttps(site);
+            traffic.assertNothingLost();
+        }
+        Shell.run(
+                "helm template exposed helm/mqtt-dq -n later -f \"$1\" | kubectl apply --dry-run=server -f -",
+                Shell.PROJECT
+                        .resolve("src/test/resources/deployment/exposed-values.yaml")
+                        .toString());
+    }
+
+    private static void bridgesInApplicationGetTheChosenDefaults(Site site) {
+        Shell.write(Shell.WORK.resolve("values.yaml"), """
+                defaults: v2
+                application:
+                  mqtt-dq:
+                    local.server: "%s:%d"
+                    remotes.secure: {server: "%1$s:1", ssl.enable: true}
+                    bridges.secure: {remote: secure, filter_topic: "secure/#", remote_topic: "${topic}"}
+                """.formatted(ControlPlane.HOST, Traffic.LOCAL_PORT));
+        site.install(CHART);
+        assertThat(site.actuator("configprops/mqtt-dq")).containsPattern("\"secure\":.*?\"verify\":\"verify_peer\"");
+
+        site.values("", "defaults: v2");
+        Shell.run(site.documented(UPGRADE));
+        await("the new bridges")
+                .until(() -> site.metrics(0)
+                                .lines()
+                                .filter(line -> line.matches("mqtt_dq_bridge_local_connected.*(north|south).* 1.0"))
+                                .count()
+                        == 2);
+    }
+
+    private static void noEndpointLogsAWarning(Site site) {
+        int logged = site.log("0").length();
+
+        assertThat(site.pod(0).get(8081, "/actuator/health", "")).isPresent();
+        assertThat(site.actuator("health")).contains("\"path\":\"/data\"");
+        Stream.of("info prometheus configprops bridges queues drain integrationgraph sbom loggers metrics".split(" "))
+                .forEach(site::actuator);
+
+        assertThat(site.log("0").substring(logged)).doesNotContain(" WARN ", " ERROR ", "Exception");
+        assertThat(site.metrics(0)).containsPattern("mqtt_dq_cluster_configured_replicas.* 1");
+    }
+
+    private static void aNewVariableIsReported(Site site) {
+        site.rotate("mqtt-dq-environment", Map.of("EMQXDQ_SECOND", Traffic.ROTATED_PASSWORD));
+        site.values(bridgeWithPassword("second", "EMQXDQ_SECOND"), "defaults: v2");
+
+        Shell.run(site.documented(UPGRADE));
+
+        site.awaitEvent("VariableNotSet", "EMQXDQ_SECOND");
+        Shell.runFailing(site.helmTest());
+        assertThat(site.log("test")).contains("lacks a variable");
+    }
+
+    private static String bridgeWithPassword(String name, String variable) {
+        return """
+                remotes.%s { server = "%s:%d", username = rotated, password = "${%s}" }
+                bridges.%1$s { remote = %1$s, filter_topic = "%1$s/#", remote_topic = "${topic}", pool_size = 1 }
+                """.formatted(name, ControlPlane.HOST, Traffic.REMOTE_PORT, variable);
+    }
+
+    /** The last upgrade changes nothing but {@code application}. */
+    private static void handWrittenHttpsRestartsThePod(Site site, Traffic traffic) {
+        site.issueCertificate();
+        site.values(bridgeWithPassword("second", "EMQXDQ_SECOND"), WITH_FILES);
+        Shell.run(site.documented(UPGRADE));
+        await("the second bridge").until(() -> traffic.connections("rotated") > 0);
+        PodProcess plain = site.pod(0);
+
+        site.values("", WITH_FILES + SERVER_SSL);
+        Shell.run(site.documented(UPGRADE));
+
+        assertThat(site.pod(0)).isNotSameAs(plain);
+        assertThat(site.log("0")).contains("REST API at https://");
+        Shell.run(site.helmTest());
+    }
+
+    private static void aLateSecretFileIsRead(Site site, Traffic traffic) {
+        PodProcess before = site.pod(0);
+        long connections = traffic.connections("rotated");
+        site.values(bridgeWithPassword("late", "EMQXDQ_LATE"), WITH_FILES + SERVER_SSL);
+        Shell.run(site.documented(UPGRADE));
+        site.awaitEvent("VariableNotSet", "EMQXDQ_LATE");
+
+        site.rotate("mqtt-dq-environment", Map.of("EMQXDQ_LATE", Traffic.ROTATED_PASSWORD));
+        before.refreshVolumes();
+
+        await("the late bridge").until(() -> traffic.connections("rotated") > connections);
+        Shell.run(site.helmTest());
+        assertThat(site.pod(0)).isSameAs(before);
+    }
+
+    private static void aStartupPropertyInAnEditIsReportedAsPending(Site site) {
+        site.edit(Map.of(
+                "application.yaml", site.configMap().get("application.yaml") + "server.compression.enabled: false"));
+
+        site.awaitEvent("RestartRequired", "the changes of server.compression.enabled are pending");
+        assertThat(site.actuator("health")).contains("pending until the next restart");
+    }
+
+    private static void replicasSwitchToHttps(Site site) {
+        String cluster = "defaults: v2\nreplicaCount: 2\napplication: {mqtt-dq: {cluster: {timeout_ms: 20000}}}\n";
+        site.values("", "defaults: v2");
+        Shell.run(site.documented(UPGRADE));
+        site.values("", cluster);
+        Shell.run(site.documented(UPGRADE));
+        site.awaitHealthy(2);
+        int logged = site.log("check").length();
+
+        site.values(
+                "listener.ssl { verify = verify_peer, cacertfile = \"/listener-tls/devices-ca.crt\" }",
+                cluster + "https: {secretName: mqtt-dq-tls, caKey: ca.crt}");
+        Shell.run(
+                site.documented(UPGRADE).replace("--wait", "--wait --set queues.listener.tls.secretName=mqtt-dq-tls"));
+
+        assertThat(site.log("check").substring(logged)).contains("is valid").doesNotContain("-tls/", "/https/");
+        site.awaitHealthy(2);
+        Shell.run(site.helmTest());
     }
 
     @Test

@@ -187,7 +187,10 @@ final class PodProcess {
 
     /** The body of a successful response. Empty credentials make an anonymous request. */
     Optional<String> get(int port, String resource, String credentials) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://" + address + ":" + port + resource));
+        // As for the kubelet, the scheme of the probes must match that of the service.
+        String scheme = container.at("/readinessProbe/httpGet/scheme").asString("HTTP");
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(URI.create(scheme + "://" + address + ":" + port + resource));
         if (!credentials.isEmpty()) {
             request.header(
                     "Authorization",

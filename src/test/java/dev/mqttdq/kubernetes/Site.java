@@ -42,7 +42,7 @@ final class Site {
 
     /** The commands under a heading of the manual, for this namespace. */
     String documented(String heading) {
-        Matcher block = Pattern.compile("(?s)\n## " + heading + "\n.*?```sh\n(.*?)```")
+        Matcher block = Pattern.compile("(?s)\n###? " + heading + "\n.*?```sh\n(.*?)```")
                 .matcher(Shell.read(Path.of("docs/install/kubernetes.md")));
         assertThat(block.find()).as(heading).isTrue();
         return block.group(1).replaceAll("(-n|namespace) mqtt-dq", "$1 " + namespace);
@@ -76,6 +76,24 @@ final class Site {
         readCredentials();
     }
 
+    /** Creates the Secret of the cert-manager example as that operator would, with the API server's key as the CA. */
+    void issueCertificate() {
+        // The pod addresses are only for the test's own requests. Peers use names.
+        Shell.run("""
+                names=$(helm template mqtt-dq helm/mqtt-dq -n "$1" -f helm/mqtt-dq/examples/cert-manager.yaml \\
+                  -s templates/extra-objects.yaml | tr -d "'" | sed -n 's/^ *- /DNS:/p'; seq -f IP:10.77.0.%g 2 254)
+                openssl req -x509 -CA api.crt -CAkey api.key -newkey rsa:2048 -nodes -keyout tls.key -out tls.crt \\
+                  -subj /CN=mqtt-dq -addext "subjectAltName=$(echo "$names" | paste -sd,)"
+                kubectl -n "$1" create secret generic mqtt-dq-tls --from-file=tls.key --from-file=tls.crt \\
+                  --from-file=ca.crt=api.crt --from-file=devices-ca.crt=api.crt
+                """, namespace);
+    }
+
+    /** The body of a response at the management port of pod 0, with authentication. */
+    String actuator(String endpoint) {
+        return pod(0).get(8081, "/actuator/" + endpoint, credentials).orElseThrow();
+    }
+
     void readCredentials() {
         Map<String, String> login = kubelet.api.data(namespace, "secrets", "mqtt-dq-login", false);
         credentials = login.get("username") + ":" + login.get("password");
@@ -94,6 +112,13 @@ final class Site {
 
     String kubectl(String arguments) {
         return Shell.run("kubectl -n " + namespace + " " + arguments);
+    }
+
+    String revision() {
+        return JsonMapper.shared()
+                .readTree(Shell.run("helm status mqtt-dq -o json -n " + namespace))
+                .get("version")
+                .asString();
     }
 
     String helmTest() {
