@@ -107,6 +107,10 @@ final class ConfigMapWatch implements SmartLifecycle {
         try {
             ConfigMap current = client.configMaps().withName(name).get();
             String failure = refreshPropertySources(current);
+            if (!running) {
+                // An upgrade can change the ConfigMap and stop the pod at the same moment.
+                return;
+            }
             if (versions != null) {
                 applySnapshot(versions, current, earlier);
             }

@@ -336,7 +336,10 @@ public final class ConfigurationService
             Future<?> unused = thread.schedule(
                     () -> {
                         reloadScheduled.set(false);
-                        guarded(this::reloadNow);
+                        // The executor runs delayed tasks also after its shutdown, when no event is delivered.
+                        if (!thread.isShutdown()) {
+                            guarded(this::reloadNow);
+                        }
                     },
                     DEBOUNCE.toMillis(),
                     TimeUnit.MILLISECONDS);
