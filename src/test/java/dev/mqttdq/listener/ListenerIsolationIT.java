@@ -137,12 +137,15 @@ class ListenerIsolationIT {
         start("""
                 bridges.small { source = listener, remote = cloud, filter_topic = "small/#", remote_topic = "devices/${topic}"
                   buffer_pool_size = 1, queue { max_total_bytes = 1MB, when_full = wait } }
+                bridges.twin { source = listener, remote = cloud, filter_topic = "small/1", remote_topic = "twin/${topic}" }
                 """);
         service.status().operate("small", "pause");
         try (Publisher device = site.publisher().payloadBytes(1_000)) {
             CompletableFuture<Void> published =
                     CompletableFuture.runAsync(() -> device.publishEach(3_000, 1, "small/1"));
             awaitStatus("is full, so publishers wait");
+            awaitStatus("Publishers wait: bridge small is full");
+            awaitStatus("a full queue also stops bridges.twin");
             publishOnceEach("small/once");
             assertThatADeviceIsServed(8_192);
             assertThat(device.acknowledgedCount()).isLessThan(1_100);

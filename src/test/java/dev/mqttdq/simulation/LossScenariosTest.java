@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.simulation.ModelBroker.Publication;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -66,6 +67,25 @@ class LossScenariosTest {
                 .doesNotContain("on disk");
         site.run(ofMinutes(5));
         assertThat(site.bridge("up").statusReason()).startsWith("All connector slots are disconnected");
+    }
+
+    @Test
+    void aRejectedMessageIsNotBlamedOnASlowLink() {
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
+                return Verdict.reject(135);
+            }
+        });
+        site.start(UP);
+
+        publish(1);
+
+        for (int second = 0; second < 300; second += 10) {
+            site.run(ofSeconds(10));
+            assertThat(site.bridge("up").statusReason()).contains("135");
+            assertThat(site.bridge("up").advice()).contains("ACL").doesNotContain("slow link");
+        }
     }
 
     @Test
