@@ -58,6 +58,11 @@ async function editsUsersAndRules() {
   assert.equal(publish('fan.2', 'devices/fan.2/t'), '');
   assert.match(publish('fan.2', 'devices/fan.2/admin'), /Not authorized/);
   assert.match(publish('pump-7', 'devices/pump-7/t'), /Bad User Name or Password/i);
+
+  await page.getByRole('link', {name: 'Versions'}).click();
+  await button('Restore …').first().click();
+  await page.getByRole('dialog').getByText(/Grant access to pump-7/).waitFor();
+  await page.keyboard.press('Escape');
 }
 
 async function listsManyClients() {

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.github.dockerjava.api.model.Bind;
 import dev.mqttdq.manual.ManualPage;
+import dev.mqttdq.testkit.CertificateAuthority;
+import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.MessageLog;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
@@ -22,6 +24,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
 
@@ -102,6 +106,36 @@ class ImageIT {
             assertThat(exec(service, "mqtt-dq diagnostics")).startsWith("Wrote /tmp/mqtt-dq-diagnostics-");
             assertThat(run("podman stop -t 60 $1 >/dev/null; podman wait $1", service.getContainerId()))
                     .isEqualTo("143\n");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"exec, AmazonCorrettoCryptoProvider, 0", "noexec, JDK, 1"})
+    void forwardsOverTlsOnAReadOnlyRoot(String mountOption, String provider, long warnings, @TempDir Path directory)
+            throws IOException {
+        KeyPairFiles identity = CertificateAuthority.create(directory, "ca").issue("127.0.0.1");
+        try (Mosquitto secure = Mosquitto.builder().tls(identity).build();
+                GenericContainer<?> service = service()
+                        .withTmpFs(Map.of("/tmp", "rw,mode=1777," + mountOption))
+                        .withCreateContainerCmdModifier(
+                                command -> command.getHostConfig().withReadonlyRootfs(true))
+                        .withEnv("MQTT_DQ_REMOTES_CLOUD_SSL_ENABLE", "true")) {
+            secure.start();
+            String[] arguments = service.getCommandParts();
+            arguments[1] = "--mqtt-dq.remotes.cloud.server=127.0.0.1:" + secure.tlsPort();
+            service.withCommand(arguments).start();
+
+            await().untilAsserted(() -> exec(service, "mqtt-dq verify up devices/test"));
+            assertThat(run(
+                            "curl -sS -u $1:$2 http://127.0.0.1:8081/actuator/info",
+                            StatusApi.USERNAME,
+                            StatusApi.PASSWORD))
+                    .contains("\"provider\":\"" + provider);
+            assertThat(service.getLogs()
+                            .lines()
+                            .filter(line -> line.contains("slower cryptography"))
+                            .count())
+                    .isEqualTo(warnings);
         }
     }
 

@@ -127,7 +127,7 @@ class LauncherTest {
     void keepsTheOptimizingCompilerOnALargeMachine() throws IOException {
         assertThat(launch(Map.of("MQTT_DQ_LOW_MEMORY", "false")))
                 .contains("-XX:MaxRAMPercentage=26 ")
-                .doesNotContain("TieredStopAtLevel", "Serial", "-Xmn");
+                .doesNotContain("TieredStopAtLevel", "Serial", "NewSize", "elastic-heap");
 
         assumeSpareMemory();
         assertThat(launch(Map.of())).doesNotContain("TieredStopAtLevel");
@@ -137,7 +137,7 @@ class LauncherTest {
     @CsvSource({"JAVA_OPTIONS, -Xmx1g", "JAVA_OPTIONS, -XX:+UseG1GC", "JAVA_TOOL_OPTIONS, -XX:MaxRAMPercentage=75"})
     void keepsTheOperatorsMemorySettings(String variable, String option) throws IOException {
         assertThat(launch(Map.of(variable, option, "MQTT_DQ_LOW_MEMORY", "true")))
-                .doesNotContain("-Xmn", "Serial", "=26", "TieredStopAtLevel");
+                .doesNotContain("NewSize", "elastic-heap", "Serial", "=26", "TieredStopAtLevel");
     }
 
     @Test

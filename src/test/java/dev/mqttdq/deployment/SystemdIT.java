@@ -4,16 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.manual.ManualPage;
+import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The Debian package in a booted Debian system, which shares the test's network. */
 @InContainerSandbox
@@ -27,6 +30,9 @@ class SystemdIT {
 
     @AutoClose
     private final Mosquitto cloud = Mosquitto.started();
+
+    @TempDir
+    private Path directory;
 
     private Process machine;
 
@@ -72,6 +78,7 @@ class SystemdIT {
         isReadyWhenTheStartReturns();
         reportsTheResultOfAReload();
         namesTheDropIns();
+        usesNativeCryptographyInTheSandbox();
 
         assertThat(guest("systemctl stop mqtt-dq; systemctl show -p Result mqtt-dq"))
                 .isEqualTo("Result=success\n");
@@ -136,6 +143,23 @@ class SystemdIT {
         await().untilAsserted(() -> guest("mqtt-dq verify elsewhere devices/test"));
         write(CONFIG, bridge("up", "") + "remotes.cloud { username = site, password = \"${EMQXDQ_CLOUD_PASSWORD}\" }");
         guest("systemctl reload mqtt-dq");
+    }
+
+    private void usesNativeCryptographyInTheSandbox() throws IOException {
+        CertificateAuthority authority = CertificateAuthority.create(directory, "ca");
+        try (Mosquitto secure =
+                Mosquitto.builder().tls(authority.issue("127.0.0.1")).build()) {
+            secure.start();
+            write("/etc/mqtt-dq/ca.crt", Files.readString(authority.certificate()));
+            write(CONFIG, bridge("up", "") + """
+                    remotes.cloud { server = "127.0.0.1:%d", ssl { enable = true, cacertfile = "/etc/mqtt-dq/ca.crt" } }
+                    """.formatted(secure.tlsPort()));
+            guest("systemctl reload mqtt-dq");
+
+            await().untilAsserted(() -> guest("mqtt-dq verify up devices/test"));
+            guest("grep libcrypto-provider /proc/$(systemctl show --value -p MainPID mqtt-dq)/maps");
+            assertThat(journal("warning")).doesNotContain("slower cryptography");
+        }
     }
 
     private String bridge(String name, String settings) {

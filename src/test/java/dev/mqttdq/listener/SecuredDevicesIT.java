@@ -26,7 +26,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
@@ -76,10 +79,14 @@ class SecuredDevicesIT {
         cloud.close();
     }
 
-    @Test
-    void confinesDevicesWithPasswordsAndCertificates() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void confinesDevicesWithPasswordsAndCertificates(boolean nativeCrypto) throws Exception {
         configure("");
-        service = builder.start().awaitReady();
+        service = builder.env("MQTT_DQ_NATIVE_CRYPTO", Boolean.toString(nativeCrypto))
+                .start()
+                .awaitReady();
+        assertThat(cryptoProvider()).isEqualTo("JDK");
         assertThat(verify().path("reason").asString()).contains("nobody can connect");
 
         try (Subscriber received = Subscriber.to(cloud, "devices/+/t")) {
@@ -93,6 +100,9 @@ class SecuredDevicesIT {
 
             renewsAndRejectsWithoutDisconnecting();
             requiresCertificates();
+            if (OS.LINUX.isCurrentOs()) {
+                assertThat(cryptoProvider()).startsWith(nativeCrypto ? "AmazonCorrettoCryptoProvider" : "JDK");
+            }
 
             assertThat(verify().path("outcome").asString()).isEqualTo("verified");
             assertThat(received.awaitSize(4).arrivals())
@@ -149,6 +159,22 @@ class SecuredDevicesIT {
                 with(CertificateAuthority.create(directory, "foreign").issue("pump-7")), "by a CA in ssl.cacertfile");
         assertRefused(with(authority.issue("$instance/1")), "common name is reserved");
         assertRefused(with(authority.issue("pump-7,CN=fan-2")), "exactly one");
+
+        KeyPairFiles revoked = authority.issue("pump-7");
+        Path list = Files.writeString(
+                directory.resolve("ca.crl"), authority.revoke(Duration.ofHours(-1), revoked.certificate()));
+        configure(user
+                + tls
+                + "ssl { verify = verify_peer, cacertfile = \"%s\", crlfile = \"%s\" }"
+                        .formatted(authority.certificate(), list));
+        awaitLog("is outdated since");
+        assertRefused(with(revoked), "'pump-7' is revoked");
+    }
+
+    private String cryptoProvider() {
+        return ServiceProcess.parse(service.management("/actuator/info"))
+                .at("/crypto/provider")
+                .asString();
     }
 
     @Test

@@ -25,6 +25,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.ssl.pem.PemContent;
 
 /** Client keys from SSL bundles, and the expiry of certificates, against a mosquitto that requires a client certificate. */
@@ -181,9 +183,10 @@ class SslBundleIT {
         }
     }
 
-    @Test
+    @ParameterizedTest
+    @EnumSource(names = {"EC", "PKCS8"})
     @Tag("slow")
-    void signsWithAKeyThatCannotLeaveItsPkcs11Token() throws Exception {
+    void signsWithAKeyThatCannotLeaveItsPkcs11Token(CertificateAuthority.KeyFormat format) throws Exception {
         Programs.assumeInstalled(Programs.find("softhsm2-util").isPresent() && Files.exists(SOFT_HSM), "softhsm2");
         Files.writeString(
                 directory.resolve("softhsm2.conf"),
@@ -198,7 +201,7 @@ class SslBundleIT {
                   CKA_EXTRACTABLE = false
                 }
                 """.formatted(SOFT_HSM));
-        Path file = pkcs12(authority.issue("gateway"));
+        Path file = pkcs12(authority.issue(format, "gateway"));
         run(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
                 "-importkeystore",
