@@ -135,10 +135,12 @@ function App() {
       </div>`}
     ${data?.config.last_reload.problems.length > 0 && html`<${ConfigBanner} config=${data.config} />`}
     ${page === 'config' && data?.config.warnings && html`
-      <details class="banner warn" open=${data.config.warnings.length <= 3}>
-        <summary>Configuration warnings: ${data.config.warnings.length}</summary>
-        <ul>${data.config.warnings.map(warning => html`<li key=${warning}>${warning}</li>`)}</ul>
-      </details>`}
+      <section aria-label="Configuration warnings">
+        <details class="banner warn" open=${data.config.warnings.length <= 3}>
+          <summary>Configuration warnings: ${data.config.warnings.length}</summary>
+          <ul>${data.config.warnings.map(warning => html`<li key=${warning}>${warning}</li>`)}</ul>
+        </details>
+      </section>`}
     ${page === 'config' && data?.config.notes && html`
       <details class="banner">
         <summary>Notes on default values: ${data.config.notes.length}</summary>
