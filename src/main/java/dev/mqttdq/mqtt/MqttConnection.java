@@ -10,11 +10,16 @@ import dev.mqttdq.config.settings.ServerAddress;
  */
 public interface MqttConnection {
 
-    /** Starts connecting; the listener gets the outcome within the connect timeout. Call once. */
+    /** Starts connecting; the listener gets the outcome within the connect timeout, unless it {@link #awaitsSession}. Call once. */
     void connect();
 
     /** The primary or fallback server that this connection leads to. */
     ServerAddress server();
+
+    /** Whether this attempt has outlasted the connect timeout, because the broker may be loading a stored session. */
+    default boolean awaitsSession() {
+        return false;
+    }
 
     /** Sends DISCONNECT, then waits briefly for the broker to close the connection. */
     void disconnect();

@@ -35,12 +35,13 @@ class EmqxScenariosTest {
 
     private ScriptedSite site;
     private EmqxPolicy local;
+    private EmqxPolicy cloud;
 
     @BeforeEach
     void create(@TempDir Path directory) {
         site = new ScriptedSite(directory);
         local = EmqxPolicy.addTo(site.local.model, site.scheduler);
-        EmqxPolicy.addTo(site.cloud.model, site.scheduler);
+        cloud = EmqxPolicy.addTo(site.cloud.model, site.scheduler);
     }
 
     @AfterEach
@@ -274,6 +275,26 @@ class EmqxScenariosTest {
 
         assertThat(delivered()).isEqualTo(900);
         assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void aSharedConnectionWaitsForTheConnackOfALargeSessionToo() {
+        String shared = UP + """
+                remotes.cloud.clientid = site
+                bridges.down { source = cloud, remote = local, filter_topic = "c/#", remote_topic = "${topic}" }
+                """;
+        site.start(shared);
+        site.stop();
+        site.cloud.publish("c/1", "queued");
+        cloud.loadTime = Duration.ofSeconds(70);
+
+        site.begin(shared);
+        site.run(Duration.ofSeconds(40));
+        assertThat(site.bridge("down").advice()).startsWith("Do not restart");
+        cloud.loadTime = Duration.ZERO;
+        site.run();
+
+        assertThat(site.local.values("c/1")).containsExactly("queued");
     }
 
     @Test

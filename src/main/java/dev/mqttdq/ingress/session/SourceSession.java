@@ -58,9 +58,6 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private long arrivalsAtLastCheck;
     private long arrivalsAtEarlierCheck;
 
-    /** The checks that have found the current attempt without its outcome. */
-    private int connectingSeconds;
-
     /** Null while disconnected. */
     private @Nullable Round round;
 
@@ -321,7 +318,6 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             round.cancel();
             round = null;
         }
-        connectingSeconds = 0;
         subscriber.reset();
     }
 
@@ -371,11 +367,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                     .recordConnectionLimit(
                             subscription, context.runtime().network().allowsOneConnection(subscription.source()));
         }
-        connectingSeconds = supervisor.isConnecting() ? connectingSeconds + 1 : 0;
-        // Only the wait for a stored session outlasts the connect timeout.
-        Duration timeout = subscription.source().connectTimeout();
-        if (connectingSeconds > timeout.toSeconds() + 1) {
-            checks.connackIsSlow(timeout);
+        if (supervisor.awaitsSession()) {
+            checks.connackIsSlow(subscription.source().connectTimeout());
             publishState(false, false, "waiting for CONNACK while the broker may be loading the session");
         }
         checks.clientIdConflict(supervisor.clientIdConflict());

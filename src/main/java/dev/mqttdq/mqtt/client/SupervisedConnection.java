@@ -449,6 +449,11 @@ public final class SupervisedConnection {
         return state == State.CONNECTING && attempt != null;
     }
 
+    /** See {@link MqttConnection#awaitsSession}. */
+    public boolean awaitsSession() {
+        return state == State.CONNECTING && attempt != null && attempt.connection.awaitsSession();
+    }
+
     /** The server of the current connection or attempt. */
     public ServerAddress server() {
         return Objects.requireNonNull(attempt).connection.server();

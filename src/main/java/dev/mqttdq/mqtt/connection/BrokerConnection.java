@@ -90,6 +90,8 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     private String clientId;
     private int sockets = 1;
+    private boolean expectsSession;
+    private volatile boolean awaitsSession;
     private boolean established;
     private boolean probeCreatedSession;
     private boolean earlierConnectUnanswered;
@@ -108,6 +110,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         negotiation = new VersionNegotiation(settings, services.versions);
         observer = settings.options().observer();
         clientId = settings.clientId();
+        expectsSession = settings.options().has(ConnectionOptions.Feature.EXPECTS_SESSION);
         this.thread = thread;
         this.budget = budget;
         this.listener = listener;
@@ -170,16 +173,24 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         }
         // EMQX loads part of a session before its CONNACK, and destroys that session if the client connects again.
         Duration loading = settings.keepalive().multipliedBy(2);
-        if (settings.options().has(ConnectionOptions.Feature.EXPECTS_SESSION)
-                && waited.compareTo(loading) < 0
-                && last.channel.isActive()
-                && !negotiation.mayBeIgnored()) {
+        if (expectsSession && waited.compareTo(loading) < 0 && last.channel.isActive() && !negotiation.mayBeIgnored()) {
+            awaitsSession = true;
             deadline = thread.schedule(
                     () -> timedOut(loading), loading.minus(waited).toNanos(), TimeUnit.NANOSECONDS);
         } else {
             negotiation.unanswered();
             fail(withVersionHint(noResponse(waited)));
         }
+    }
+
+    /** A later user of a shared connection has a stored session. Call it on the I/O thread. */
+    public void expectSession() {
+        expectsSession = true;
+    }
+
+    @Override
+    public boolean awaitsSession() {
+        return awaitsSession;
     }
 
     private RemoteException withVersionHint(RemoteException reason) {

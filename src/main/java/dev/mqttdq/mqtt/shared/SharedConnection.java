@@ -69,6 +69,20 @@ public final class SharedConnection {
                 && current.settings.broker().equals(settings.broker());
     }
 
+    /** Thread-safe. */
+    boolean awaitsSession() {
+        Attempt current = attempt;
+        return current != null && current.connack == null && current.connection.awaitsSession();
+    }
+
+    /** Call it on the connection's thread. */
+    void expectSession() {
+        Attempt current = attempt;
+        if (current != null) {
+            current.connection.expectSession();
+        }
+    }
+
     /** The server of the current connection or attempt; null if there is none. Thread-safe. */
     @Nullable
     ServerAddress server() {

@@ -43,6 +43,20 @@ public final class SharedSubscriber extends ConnectionUser implements Subscribin
         this.messages = messages;
     }
 
+    /** A publisher may have begun the attempt, without knowing of the stored session. */
+    @Override
+    public void connect() {
+        super.connect();
+        if (settings.options().has(ConnectionOptions.Feature.EXPECTS_SESSION)) {
+            shared.execute(shared::expectSession);
+        }
+    }
+
+    @Override
+    public boolean awaitsSession() {
+        return shared.awaitsSession();
+    }
+
     /** Ending a session needs a clean start, and keeping one needs an expiry. */
     @Override
     boolean accepts(ConnectionSettings open) {
