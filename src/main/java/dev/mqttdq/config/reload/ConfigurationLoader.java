@@ -21,6 +21,7 @@ import dev.mqttdq.config.source.StartupProperties;
 import dev.mqttdq.config.validation.ConfigurationRules;
 import dev.mqttdq.config.validation.LikelyMistakes;
 import dev.mqttdq.config.value.VariableReference;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -28,6 +29,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.AbstractEnvironment;
@@ -263,8 +266,17 @@ public final class ConfigurationLoader {
                 .toList();
     }
 
+    /** The name and the fingerprint of each variable's file. */
     Set<String> secretFingerprints() {
-        return SecretFiles.fingerprints(environment);
+        String directory = environment.getProperty(SecretFiles.DIRECTORY);
+        File[] files = directory == null ? null : new File(directory.stripTrailing()).listFiles();
+        if (files == null) {
+            return Set.of();
+        }
+        return Stream.of(files)
+                .filter(file -> file.getName().startsWith("EMQXDQ_") && file.isFile())
+                .map(file -> file.getName() + " " + new ConfigFile(file.toPath()).fingerprint())
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     StartupProperties startupProperties() {

@@ -1,17 +1,12 @@
 package dev.mqttdq.config.source;
 
 import dev.mqttdq.config.RegularFile;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.env.Environment;
 
 /**
  * Looks up environment variables, with files as a fallback for secrets that would be too exposed in the environment. The value of an unset
@@ -19,7 +14,7 @@ import org.springframework.core.env.Environment;
  */
 public final class SecretFiles {
 
-    private static final String DIRECTORY = "MQTT_DQ_SECRETS_DIR";
+    public static final String DIRECTORY = "MQTT_DQ_SECRETS_DIR";
 
     private SecretFiles() {}
 
@@ -36,20 +31,6 @@ public final class SecretFiles {
     /** The content of a file, without a trailing newline. */
     public static String text(Path file) throws IOException {
         return RegularFile.text(file).replaceFirst("\\R\\z", "");
-    }
-
-    /** A fingerprint of the name and content of each variable's file. */
-    public static Set<String> fingerprints(Environment environment) {
-        String directory = environment.getProperty(DIRECTORY);
-        File[] files = directory == null
-                ? null
-                : new File(withoutCarriageReturn(directory)).listFiles((in, name) -> name.startsWith("EMQXDQ_"));
-        return files == null
-                ? Set.of()
-                : Stream.of(files)
-                        .filter(File::isFile)
-                        .map(file -> file.getName() + " " + new ConfigFile(file.toPath()).fingerprint())
-                        .collect(Collectors.toUnmodifiableSet());
     }
 
     static @Nullable String read(String name, Function<String, @Nullable String> system) {
