@@ -49,6 +49,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The shape of the code. Each rule is also put to a small tree of classes that breaks it. */
+@Tag("slow")
+@Tag("ci")
 class ArchitectureTest {
 
     private static final String ROOT = "dev.mqttdq";
@@ -117,8 +119,6 @@ class ArchitectureTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
-    @Tag("ci")
     void canFail(Rule rule) {
         assertThat(rule.of(OFFENDER).evaluate(OFFENDERS).hasViolation()).isTrue();
     }

@@ -12,11 +12,14 @@ import dev.mqttdq.testkit.ServiceProcess;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** A message that the remote does not take, through the whole service and its end. */
+@Tag("slow")
+@Tag("ci")
 class DeadLettersIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);

@@ -31,6 +31,8 @@ import tools.jackson.databind.JsonNode;
  * be frozen and killed.
  */
 @RequiresPrograms("mosquitto")
+@Tag("slow")
+@Tag("ci")
 class SeveralInstancesIT {
 
     private static final int NODES = 3;
@@ -116,8 +118,6 @@ class SeveralInstancesIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aFrozenInstanceIsReportedUntilItResumes() {
         ServiceProcess frozen = nodes.get(2);
         frozen.freeze();
@@ -138,8 +138,6 @@ class SeveralInstancesIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aKilledInstanceOrOneWithAWrongSecretIsReportedUntilItRestarts() {
         nodes.get(2).kill();
         try {

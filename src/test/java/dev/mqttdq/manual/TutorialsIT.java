@@ -99,6 +99,8 @@ class TutorialsIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void gettingStarted() throws Exception {
         ManualPage page = withFreePorts("docs/getting-started.md");
         List<String> steps = page.blocks("sh");

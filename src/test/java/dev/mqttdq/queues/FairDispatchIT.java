@@ -6,11 +6,14 @@ import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.QueueConsumer;
 import dev.mqttdq.testkit.WireClient;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Who gets which message, by the strategies of a queue. */
 @ExtendWith(RunningQueues.class)
+@Tag("slow")
+@Tag("ci")
 class FairDispatchIT {
 
     private final QueueNode node;

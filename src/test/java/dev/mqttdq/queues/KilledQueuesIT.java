@@ -20,6 +20,7 @@ import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.eclipse.paho.mqttv5.common.packet.UserProperty;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** What message queues hold after a SIGKILL: several in different states, and one kill for all of them. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @RequiresPrograms("mosquitto")
+@Tag("slow")
+@Tag("ci")
 class KilledQueuesIT {
 
     private Mosquitto local;

@@ -9,6 +9,7 @@ import dev.mqttdq.testkit.QueueConsumer;
 import dev.mqttdq.testkit.WireClient;
 import java.time.Duration;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Subscriptions to queues that are missing, are deleted, are made for them or are not what they expect. */
 @ExtendWith(RunningQueues.class)
+@Tag("slow")
+@Tag("ci")
 class PendingSubscriptionsIT {
 
     private final QueueNode node;

@@ -11,11 +11,14 @@ import dev.mqttdq.testkit.WireClient;
 import java.time.Duration;
 import java.util.stream.LongStream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What a queue keeps no longer: the oldest beyond its limits, the old beyond its retention, and what has expired. */
 @ExtendWith(RunningQueues.class)
+@Tag("slow")
+@Tag("ci")
 class QueueLimitsIT {
 
     private static final int LARGE_BYTES = 50_000;

@@ -122,6 +122,8 @@ class KafkaLogTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
+    @Tag("slow")
+    @Tag("ci")
     void aCrashAfterAnyStepKeepsExactlyWhatWasCommitted(long seed) {
         Random random = new Random(seed);
         Set<Long> expected = new TreeSet<>();
