@@ -1,5 +1,6 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.response.QueueStats;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
@@ -28,7 +29,6 @@ final class LimitDrops {
         seen = dropped;
         return noticedAtNanos == null || nowNanos - noticedAtNanos >= SHOWN_NANOS
                 ? null
-                : "messages are being lost: the queue has reached limits.max_message_count or limits.max_message_bytes,"
-                        + " so its oldest messages are dropped";
+                : QueueStats.DROPPING_AT_LIMITS;
     }
 }

@@ -42,4 +42,10 @@ public record QueueStats(
         long expired,
         long dropped,
         boolean localConnected,
-        @Nullable String problem) {}
+        @Nullable String problem) {
+
+    /** The problem of a queue that only enforces its limits. It has an alert of its own, which is not critical. */
+    public static final String DROPPING_AT_LIMITS =
+            "messages are being lost: the queue has reached limits.max_message_count or limits.max_message_bytes,"
+                    + " so its oldest messages are dropped";
+}

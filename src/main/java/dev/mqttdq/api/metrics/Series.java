@@ -283,8 +283,8 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     queue -> flag(queue.localConnected())),
             QUEUE.series(
                     "mqtt_dq_queue_problem",
-                    "1 while the queue reports a problem",
-                    queue -> flag(queue.problem() != null)));
+                    "1 while the queue reports a problem other than drops at its limits",
+queue -> flag(queue.problem() != null && !QueueStats.DROPPING_AT_LIMITS.equals(queue.problem()))));
 
     /** Whether the value is monotonic for the life of the process. */
     public boolean isCounter() {
