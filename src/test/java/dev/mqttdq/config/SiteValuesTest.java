@@ -66,7 +66,8 @@ class SiteValuesTest {
                 .isEqualTo(EffectiveConfiguration.all(
                         load("plant-7", FILE.replace("${node}", "plant-7").replace("${site_id}", id)), Map.of()));
         assertThat(loaded.bridges().get("b").remoteTopic("plant-7/b")).isEqualTo("plant-7/" + id + "/b");
-        assertThat(loaded.notices()).isEmpty();
+        // The file has no users, which is the only finding.
+        assertThat(warnings(loaded)).singleElement().asString().contains("its username is not in");
     }
 
     @Test

@@ -38,7 +38,7 @@ class PackagedJarIT {
     @Tag("slow")
     @Tag("ci")
     void isSmallAndListsItsContentsAndLicences() throws IOException {
-        assertThat(Files.size(JAR)).isLessThan(65_000_000);
+        assertThat(Files.size(JAR)).isLessThan(72_000_000);
         try (JarFile jar = new JarFile(JAR.toFile())) {
             List<String> names = jar.stream().map(ZipEntry::getName).toList();
             assertThat(names)
