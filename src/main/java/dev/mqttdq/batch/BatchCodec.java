@@ -45,7 +45,7 @@ public final class BatchCodec {
     /** Twice the longest string of MQTT. */
     private static final int MAX_STRING_LENGTH = 128 << 10;
 
-    /** Enough for a header in which no two positions are adjacent. */
+    /** This size fits a header in which no two positions are adjacent. */
     private static final int MAX_HEADER_BYTES = 512 << 10;
 
     private static final int BUFFER_BYTES = 8 << 10;

@@ -56,7 +56,7 @@ public final class PositionSet {
         }
     }
 
-    /** In ascending order. */
+    /** Returns the ranges in ascending order. */
     public List<PositionRange> ranges() {
         return List.copyOf(byFirst.values());
     }

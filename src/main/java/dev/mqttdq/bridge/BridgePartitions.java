@@ -133,7 +133,7 @@ final class BridgePartitions {
                 });
     }
 
-    /** Its failure does not stop the bridge, because delivery matters more than a replay. */
+    /** A failure to open the delivered messages does not stop the bridge, because delivery matters more than a replay. */
     private CompletableFuture<?> openDelivered(BridgeSettings settings, LogId log, Opener opener) {
         CompletableFuture<?> done = CompletableFuture.completedFuture(null);
         try {

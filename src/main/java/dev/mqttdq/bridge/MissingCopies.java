@@ -14,7 +14,7 @@ final class MissingCopies {
     private final BridgeContext context;
     private final StoredGaps stored;
 
-    /** In case the disk has refused it. A running bridge saves it again. */
+    /** The gap is also kept in memory, in case the disk has refused it. A running bridge saves it again. */
     private volatile long gapMillis;
 
     /** A failed deletion can leave the log of an earlier period. */
@@ -53,7 +53,7 @@ final class MissingCopies {
         }
     }
 
-    /** Its copies stay in a directory that the bridge no longer uses. */
+    /** The bridge's copies stay in a directory that it no longer uses. */
     void leftBehind() {
         gapMillis = context.wallClock().millis();
     }

@@ -46,7 +46,7 @@ final class OrphanCopies {
     private final Catalog catalog;
     private final RepeatedWarning failures;
 
-    /** By the root of the orphan. */
+    /** The open copies, by the root of their orphan. */
     private final Map<LogId, Expiring> open = new HashMap<>();
 
     OrphanCopies(BridgeContext context) {

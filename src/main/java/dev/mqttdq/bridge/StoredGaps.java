@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * For each bridge, the time before which delivered messages got no copy. Without it, a replay after a restart would report such a period
+ * Stores, for each bridge, the time before which delivered messages got no copy. Without it, a replay after a restart would report such a period
  * as complete. Its methods block.
  */
 final class StoredGaps {

@@ -123,7 +123,7 @@ class ClusterConfiguration {
         return new DiscoveredPeers(clients::getIfAvailable, service);
     }
 
-    /** Who knows whether this instance goes away. */
+    /** Creates the bean that knows whether this instance is being removed. */
     @Bean
     Membership membership(
             ObjectProvider<KubernetesClient> kubernetes, Environment environment, MqttDqProperties properties) {

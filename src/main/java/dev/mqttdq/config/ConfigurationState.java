@@ -27,7 +27,7 @@ public record ConfigurationState(
         return configuration.notices().stream().map(Notice::text).toList();
     }
 
-    /** For display: the same state with warnings that arise while the service runs. */
+    /** Returns the same state for display, with warnings that arise while the service runs. */
     public ConfigurationState withWarnings(List<String> added) {
         if (added.isEmpty()) {
             return this;

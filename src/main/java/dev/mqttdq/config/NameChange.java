@@ -10,7 +10,7 @@ import dev.mqttdq.message.Printable;
  */
 public record NameChange(String formerName, Answer answer, boolean mayPredateUpgrade) {
 
-    /** What the operator has said. */
+    /** The operator's decision. */
     public enum Answer {
         PENDING,
         RENAMED,

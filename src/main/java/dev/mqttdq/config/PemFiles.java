@@ -22,7 +22,7 @@ public final class PemFiles {
 
     private static final int MAX_FILES = 2_000;
 
-    /** As people, editors and package managers name the files that they set aside. */
+    /** Matches the names that people, editors and package managers give to backup files. */
     private static final Pattern SET_ASIDE =
             Pattern.compile("(?i)[.#].*|.*~|.*[._-](disabled?|bak|backup|revoked)([._-].*|\\d*)"
                     + "|.*(\\.|\\.(crt|pem|cer)[_-])(off|old|orig|saved?|expired|unused|tmp|temp|swp|part|new|rpm[a-z]+|(dpkg|ucf)-[a-z]+)[\\d._-]*"

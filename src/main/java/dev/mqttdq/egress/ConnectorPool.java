@@ -190,7 +190,7 @@ public final class ConnectorPool {
                 .toList();
     }
 
-    /** By index. */
+    /** Returns the connectors' snapshots by index. */
     public List<ConnectorSnapshot> snapshots() {
         return connectors.stream().map(Connector::snapshot).toList();
     }

@@ -84,7 +84,7 @@ final class OwnReport implements InstanceReport {
         return fields;
     }
 
-    /** Of the masked form, so that it reveals no secret, and omits what differs between sites with one file. */
+    /** Hashes the masked form, which reveals no secret and omits what differs between sites with one file. */
     static String hash(Configuration configuration) {
         return ClientIdHash.of(JsonMapper.shared().writeValueAsString(EffectiveConfiguration.of(configuration)));
     }

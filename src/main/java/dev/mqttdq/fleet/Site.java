@@ -33,17 +33,17 @@ public record Site(
     /** The threshold of the alert for old backlogs. */
     private static final Duration BEHIND = Duration.ofMinutes(10);
 
-    /** Less than the segment files of one bridge can take with the default settings. */
+    /** This is less than the segment files of one bridge can take with the default settings. */
     private static final long LOW_DISK_BYTES = 256L << 20;
 
-    /** From worst to best. */
+    /** A site's status, from worst to best. */
     public enum Status implements Labelled {
         OFFLINE,
         /** Marked online, but without a recent report. */
         STALE,
         /** It has a {@linkplain Site#reason reason} for attention. */
         DEGRADED,
-        /** Its bridges are ok, but have an old backlog. */
+        /** The site's bridges are ok, but have an old backlog. */
         BEHIND,
         OK
     }

@@ -61,7 +61,7 @@ final class SiteTable {
     /** The sites whose status has arrived on the current connection. */
     private final Set<String> seen = new HashSet<>();
 
-    /** For each site, the latest processes whose report another one has replaced, oldest first. */
+    /** The latest processes of each site whose report another one has replaced, oldest first. */
     private final Map<String, Deque<String>> replaced = new HashMap<>();
 
     private int bridges;

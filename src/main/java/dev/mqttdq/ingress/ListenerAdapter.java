@@ -233,7 +233,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
         loop.await(idle, timeout);
     }
 
-    /** What is still unstored may never get an outcome, so its publishers have to send it again. */
+    /** Messages that are not stored yet may never get an outcome, so their publishers have to send them again. */
     @Override
     protected synchronized void doStop() {
         started = false;

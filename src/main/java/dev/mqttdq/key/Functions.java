@@ -130,7 +130,7 @@ final class Functions {
         return text.offsetByCodePoints(from, Math.min(characters, left));
     }
 
-    /** Not {@link String#replace}, which is unbounded. */
+    /** Avoids {@link String#replace}, whose result is unbounded. */
     private static Node.Text replace(List<Argument> arguments) {
         Node.Text text = arguments.get(0).text();
         Node.Text sought = arguments.get(1).notEmpty();

@@ -7,7 +7,7 @@ import java.util.List;
 /** All bridges or all message queues, which are drained together. Thread-safe. */
 public interface Drainable {
 
-    /** In the order of reports. */
+    /** The kinds of unit, in the order of reports. */
     enum Kind implements Labelled {
         BRIDGE,
         QUEUE

@@ -88,7 +88,7 @@ public abstract class Managed<S, R extends Running> {
         return retired;
     }
 
-    /** Its desired state has changed, so earlier problems no longer apply. */
+    /** The unit's desired state has changed, so earlier problems no longer apply. */
     protected final void renew() {
         problem = null;
         retired = false;

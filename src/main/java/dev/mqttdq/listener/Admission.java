@@ -48,7 +48,7 @@ final class Admission {
     private final ChannelGroup all = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final ChannelGroup anonymous = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
-    /** Its queue holds at most one task per connection. */
+    /** The executor's queue holds at most one task per connection. */
     private final ThreadPoolExecutor handshakes = new ThreadPoolExecutor(
             THREADS,
             THREADS,

@@ -59,7 +59,7 @@ final class ClientPublishes implements PacketFramer.Gate {
 
     private final MessageRate refused = new MessageRate();
 
-    /** For the packet that is being read. */
+    /** The reservation for the packet that is being read. */
     private PublishBudget.@Nullable Reservation reserved;
 
     private @Nullable Future<?> pingTimer;

@@ -48,7 +48,7 @@ final class ConnectRequest {
         return header.hasPassword() ? new String(payload.passwordInBytes(), StandardCharsets.UTF_8) : "";
     }
 
-    /** In bytes. */
+    /** Returns the client's limit in bytes. */
     long maximumPacketSize() {
         return Integer.toUnsignedLong(number(MqttProperties.MAXIMUM_PACKET_SIZE, -1));
     }

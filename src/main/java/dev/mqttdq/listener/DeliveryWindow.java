@@ -41,7 +41,7 @@ final class DeliveryWindow {
 
     private record InFlight(@Nullable String messageId, Consumer<Boolean> answer) {}
 
-    /** By packet ID; guarded by this. */
+    /** The messages in flight by packet ID; guarded by this. */
     private final Map<Integer, InFlight> inflight = new LinkedHashMap<>();
 
     /** The packet IDs that the session's last connection left unacknowledged, by message ID; guarded by this. */

@@ -41,7 +41,7 @@ public record Limits(
 
     private static final int KIB = 1024;
 
-    /** At most about 450 MB in total, and only under attack: 12,000 incomplete packets plus the unsent bytes. */
+    /** These limits allow about 450 MB in total, and only under attack: 12,000 incomplete packets plus the unsent bytes. */
     public static final Limits DEFAULT = new Limits(
             12_000,
             1000,

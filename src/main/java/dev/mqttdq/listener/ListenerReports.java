@@ -98,7 +98,7 @@ final class ListenerReports {
         warn("disconnected %s: %s", client, reason);
     }
 
-    /** Also for connections that fail before their CONNECT. Repeats share one entry, and so displace no others. */
+    /** Lists a refused login, or a connection that fails before its CONNECT. Repeats share one entry, and so displace no others. */
     synchronized void listRefusedLogin(@Nullable String username, InetSocketAddress from, String reason, Instant at) {
         String user = username == null ? null : Printable.of(username);
         String address = from.getAddress().getHostAddress();

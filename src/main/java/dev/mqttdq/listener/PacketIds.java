@@ -30,13 +30,13 @@ final class PacketIds {
 
     private final int firstId;
 
-    /** By position, which is the distance from {@link #firstId}. */
+    /** The retired IDs by position, which is the distance from {@link #firstId}. */
     private BitSet retired = new BitSet(0);
 
     /** The generation before, so that at least the last {@link #MIN_RETIRED} are remembered. */
     private BitSet retiredEarlier = new BitSet(0);
 
-    /** In flight on any connection. One that is half-open has not retired its IDs, although its client has left it. */
+    /** The IDs that are in flight on any connection. One that is half-open has not retired its IDs, although its client has left it. */
     private final BitSet taken = new BitSet(0);
 
     private int position;

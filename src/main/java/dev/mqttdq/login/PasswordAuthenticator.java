@@ -88,7 +88,7 @@ public final class PasswordAuthenticator {
      */
     public record Attempt(String username, String password, String address) {
 
-        /** Without the password. */
+        /** Omits the password. */
         @Override
         public String toString() {
             return username + " from " + address;
@@ -123,7 +123,7 @@ public final class PasswordAuthenticator {
             long since,
             CompletableFuture<Outcome> answer) {
 
-        /** Without the passwords. */
+        /** Omits the passwords. */
         @Override
         public String toString() {
             return attempt.toString();

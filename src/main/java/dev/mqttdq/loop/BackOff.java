@@ -6,12 +6,12 @@ import java.util.random.RandomGenerator;
 /** Exponential retry delays with a maximum. All retry delays of the service are defined here. Only {@link #after} is thread-safe. */
 public final class BackOff {
 
-    /** For cheap retries that block nothing, such as starting a bridge or binding a port. */
+    /** The delay of cheap retries that block nothing, such as starting a bridge or binding a port. */
     public static final Duration STEADY = Duration.ofSeconds(5);
 
     private static final Duration LONGEST = Duration.ofSeconds(60);
     private static final double JITTER = 0.25;
-    /** Enough to reach any maximum, and few enough not to overflow. */
+    /** This many doublings reach any maximum, and do not overflow. */
     private static final int MOST_DOUBLINGS = 20;
 
     private final Duration first;
@@ -20,8 +20,7 @@ public final class BackOff {
     private int failures;
 
     /**
-     * For retries that many clients may make at once, such as connecting or publishing: 1 s to 60 s, shortened by up to a quarter of
-     * jitter.
+     * Creates the back-off for retries that many clients may make at once, such as connecting or publishing: 1 s to 60 s, shortened by up to a quarter of jitter.
      */
     public BackOff(RandomGenerator random) {
         this(Duration.ofSeconds(1), LONGEST, random);
@@ -33,27 +32,27 @@ public final class BackOff {
         this.random = random;
     }
 
-    /** For the local broker, which queues messages as soon as it is back: 1 s to 10 s. */
+    /** The back-off for the local broker, which queues messages as soon as it is back: 1 s to 10 s. */
     public static BackOff ofLocalBroker(RandomGenerator random) {
         return new BackOff(Duration.ofSeconds(1), Duration.ofSeconds(10), random);
     }
 
-    /** For a local broker that is not listening. It may return without our session, and then each moment is loss. */
+    /** The delay for a local broker that is not listening. It may return without our session, and then each moment is loss. */
     public Duration untilLocalBrokerPoll() {
         return Duration.ofMillis(100 + (long) (150 * random.nextDouble()));
     }
 
-    /** For a subscription that the broker refuses: 5 s to 60 s. */
+    /** The back-off for a subscription that the broker refuses: 5 s to 60 s. */
     public static BackOff ofSubscription() {
         return new BackOff(STEADY, LONGEST, () -> 0);
     }
 
-    /** For batches that get no receipt, which a metered link charges again: 1 s to 5 min. */
+    /** The back-off for batches that get no receipt, which a metered link charges again: 1 s to 5 min. */
     public static BackOff ofResend(RandomGenerator random) {
         return new BackOff(Duration.ofSeconds(1), Duration.ofMinutes(5), random);
     }
 
-    /** For disk errors: 100 ms to 5 s. */
+    /** The back-off for disk errors: 100 ms to 5 s. */
     public static BackOff ofDisk() {
         return new BackOff(Duration.ofMillis(100), STEADY, () -> 0);
     }

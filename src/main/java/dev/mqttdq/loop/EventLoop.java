@@ -35,7 +35,7 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
     private volatile @Nullable Error error;
 
     /**
-     * Its thread is started with the first task.
+     * Creates a loop whose thread starts with the first task.
      *
      * @param name the thread's name, as {@code <bridge>-<role>}
      * @param nanoTime a monotonic clock, as {@link System#nanoTime}

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One period in which this instance owns a bridge or queue. A lost lease never returns. Thread-safe and non-blocking. */
 public interface Lease {
-    /** For something that no other instance can take over. */
+    /** The lease of something that no other instance can take over. */
     Lease PERMANENT = new Lease() {
         @Override
         public CompletableFuture<?> confirm() {

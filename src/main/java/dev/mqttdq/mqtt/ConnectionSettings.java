@@ -43,14 +43,14 @@ public record ConnectionSettings(
         }
     }
 
-    /** For a client that only publishes, with a clean session. */
+    /** Creates the settings of a client that only publishes, with a clean session. */
     public static ConnectionSettings ofPublisher(
             BrokerSettings broker, ProtocolVersion version, String clientId, Duration keepalive) {
         return new ConnectionSettings(
                 broker, version, clientId, keepalive, Duration.ZERO, 0, 0, null, ConnectionOptions.DEFAULT);
     }
 
-    /** For a subscribing client, with the broker's settings. */
+    /** Creates the settings of a subscribing client from those of the broker. */
     public static ConnectionSettings ofReceiver(BrokerSettings broker, String clientId, Duration sessionExpiry) {
         return new ConnectionSettings(
                         broker,

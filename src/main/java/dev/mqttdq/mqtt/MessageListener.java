@@ -7,7 +7,7 @@ import java.util.List;
 @FunctionalInterface
 public interface MessageListener {
 
-    /** For connections without subscriptions. Nothing is acknowledged, so the broker keeps any QoS 1 and 2 messages. */
+    /** The listener of connections without subscriptions. Nothing is acknowledged, so the broker keeps any QoS 1 and 2 messages. */
     MessageListener NONE = (connection, publishes) -> {};
 
     /**

@@ -38,7 +38,7 @@ public interface Platform extends AutoCloseable {
     /** Makes {@link #close} wait briefly for a channel that is disconnecting. */
     void closing(Channel channel);
 
-    /** For jitter and identifiers; not for secrets. */
+    /** The random source for jitter and identifiers; not for secrets. */
     RandomGenerator random();
 
     Waiter waiter();

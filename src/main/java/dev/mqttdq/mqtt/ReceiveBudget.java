@@ -62,7 +62,7 @@ public final class ReceiveBudget {
         this.reader = reader;
     }
 
-    /** For connections that hold no messages. */
+    /** Creates the budget of a connection that holds no messages. */
     public static ReceiveBudget unlimited() {
         return new ReceiveBudget(() -> Long.MAX_VALUE);
     }

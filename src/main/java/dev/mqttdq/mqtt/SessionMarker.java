@@ -41,7 +41,7 @@ public record SessionMarker(@Nullable String expected, String fresh, int checks)
                 && ID.matcher(topic.substring(UNRESERVED_PREFIX.length())).matches();
     }
 
-    /** With a new random topic. */
+    /** Creates a marker with a new random topic. */
     public static SessionMarker expecting(@Nullable String topic, int checks, RandomGenerator random) {
         return new SessionMarker(topic, PREFIX + HexFormat.of().toHexDigits(random.nextLong()), checks);
     }

@@ -104,7 +104,7 @@ public final class DeliveredMessages {
         return settings(queue, maxBytes, queue.keepDelivered().toMillis());
     }
 
-    /** For the copies of a bridge that no longer runs, which only expire. */
+    /** Returns the settings for the copies of a bridge that no longer runs, which only expire. */
     public static PartitionSettings expiring(Duration period) {
         return new PartitionSettings(
                 MAX_SEGMENT_BYTES,

@@ -52,7 +52,7 @@ public final class Replays {
         /** The size of the queued messages. */
         long backlogBytes();
 
-        /** Of the volume; empty if the engine cannot tell. May block. */
+        /** Returns the free bytes of the volume; empty if the engine cannot tell. May block. */
         OptionalLong freeBytes();
 
         /** Stores, for later runs, that copies from before this time are missing. Returns false if that failed. May block. */
@@ -201,7 +201,7 @@ public final class Replays {
         return true;
     }
 
-    /** Of the latest replay; null if there was none since the bridge started. */
+    /** Returns the progress of the latest replay; null if there was none since the bridge started. */
     public @Nullable ReplayProgress progress() {
         Replay replay = latest.get();
         return replay == null ? null : replay.progress();

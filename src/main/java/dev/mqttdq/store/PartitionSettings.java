@@ -33,7 +33,7 @@ public record PartitionSettings(
 
     private static final long QUEUE_SEGMENT_BYTES = 16L * 1024 * 1024;
 
-    /** For a removed bridge, whose limits are unknown. */
+    /** The settings of a removed bridge, whose limits are unknown. */
     public static final PartitionSettings UNLIMITED = new PartitionSettings(64 << 20, Long.MAX_VALUE, true);
 
     public enum Use {

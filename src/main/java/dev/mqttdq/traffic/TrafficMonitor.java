@@ -35,7 +35,7 @@ public final class TrafficMonitor implements DataPath {
     static final Duration LINGER = Duration.ofMinutes(1);
     static final int MAX_COUNTERS = 32;
 
-    /** For the operator, and again for read-only accounts. */
+    /** This limit applies to the operator, and again to read-only accounts. */
     static final int MAX_TAILS = 8;
 
     private final Function<String, DeliveryTap> taps;

@@ -15,12 +15,12 @@ record Deadline(long nanos, LongSupplier nanoTime) {
         return nanos - nanoTime.getAsLong() <= 0;
     }
 
-    /** At least 1, because sockets and Paho take 0 as no timeout. */
+    /** Returns at least 1, because sockets and Paho take 0 as no timeout. */
     int millisLeft() {
         return (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos - nanoTime.getAsLong()));
     }
 
-    /** For a step that must leave time for others. */
+    /** Returns the deadline of a step that must leave time for others. */
     Deadline half() {
         return after(Duration.ofMillis(millisLeft() / 2), nanoTime);
     }

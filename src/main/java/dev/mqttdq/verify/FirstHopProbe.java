@@ -55,7 +55,7 @@ final class FirstHopProbe {
 
     private static final int PAYLOAD_BYTES = 256;
 
-    /** At most 2,000 messages per second, because other sessions may receive them too. */
+    /** This burst gives at most 2,000 messages per second, because other sessions may receive them too. */
     private static final int BURST = 100;
 
     private static final long BURST_PAUSE_MILLIS = 50;

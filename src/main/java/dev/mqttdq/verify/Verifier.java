@@ -28,7 +28,7 @@ public interface Verifier {
         /** Leaves time to respond within the minute after which the HTTP server closes a connection. */
         private static final int MAX_SECONDS = 45;
 
-        /** For an end-to-end probe. */
+        /** Creates the request for an end-to-end probe. */
         public Request(String bridge, String topic, int count, Duration timeout, boolean observe) {
             this(bridge, topic, count, timeout, observe, false);
         }

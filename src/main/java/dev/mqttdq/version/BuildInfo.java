@@ -40,7 +40,7 @@ public record BuildInfo(String version, String commit) {
         }
     }
 
-    /** For example {@code 0.3.0 (commit 423ecbb)}. */
+    /** Describes the build, for example {@code 0.3.0 (commit 423ecbb)}. */
     public String describe() {
         return version + " (commit " + commit + ")";
     }

@@ -16,7 +16,7 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
     private static final int MAX_CHARS = 256 << 10;
     private static final int MAX_ENTRY_CHARS = 16 << 10;
 
-    /** Its only entry is the generated operator password. */
+    /** This logger's only entry is the generated operator password. */
     private static final String PASSWORD_LOGGER = "UserDetailsServiceAutoConfiguration";
 
     private final PatternLayout layout = new PatternLayout();

@@ -27,7 +27,7 @@ final class EmqxQueueFields {
 
     private EmqxQueueFields() {}
 
-    /** Also covers the queue templates under {@code auto_create}. Returns one warning per removed field. */
+    /** Removes the EMQX fields that are not supported, also from the queue templates under {@code auto_create}. Returns one warning per removed field. */
     static List<String> removeUnsupported(Map<?, ?> body) {
         List<String> warnings = new ArrayList<>();
         body.forEach((key, value) -> {

@@ -217,7 +217,7 @@ class ReplayController {
         return new ReplayRange(from, to, new TopicFilter(topic));
     }
 
-    /** By the message clock, which omits steps of the system clock. */
+    /** Parses a time by the message clock, which omits steps of the system clock. */
     private long millis(String name, @Nullable String text, long absent) {
         try {
             return text == null || text.isEmpty() ? absent : clock.toStamp(TimeSyntax.time(text, Instant.now(), null));

@@ -22,7 +22,7 @@ class VerifyController {
 
     private static final int DEFAULT_COUNT = 5;
 
-    /** More than the default queue of any common broker holds. */
+    /** This count exceeds the default queue of any common broker. */
     private static final int DEFAULT_FIRST_HOP_COUNT = 2_500;
 
     private final Verifier verifier;

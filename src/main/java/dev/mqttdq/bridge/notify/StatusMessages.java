@@ -300,11 +300,11 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         private final String topic;
         private final boolean retained;
 
-        /** Where each report is retained a second time; null if it is not. */
+        /** The topic on which each report is retained a second time; null if there is none. */
         private final @Nullable String reportTopic;
 
         private @Nullable PublishingConnection connection;
-        /** Since when an acknowledgement is outstanding; null if none is. */
+        /** The time since which an acknowledgement is outstanding; null if none is. */
         private @Nullable Long awaitingSince;
 
         private final @Nullable Will will;

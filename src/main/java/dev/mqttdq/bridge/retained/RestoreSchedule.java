@@ -69,7 +69,7 @@ final class RestoreSchedule {
     private boolean justRequested;
     private long checksSinceReconnect;
 
-    /** For how long a restore has been due. */
+    /** The number of checks for which a restore has been due. */
     private long dueChecks;
 
     /** The pause that follows the delivery of the last restore, and how much of it has passed. */

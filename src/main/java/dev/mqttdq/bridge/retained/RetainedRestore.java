@@ -60,7 +60,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     private volatile BridgeSettings settings;
     private volatile TwoWayBridges twoWay = TwoWayBridges.NONE;
 
-    /** Those of {@link #twoWay} that are running. */
+    /** The bridges of {@link #twoWay} that are running. */
     private volatile List<RetainedRestore> opposite = List.of();
 
     private volatile Progress progress = Progress.UNKNOWN;

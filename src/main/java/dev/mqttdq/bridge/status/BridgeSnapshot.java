@@ -223,7 +223,7 @@ public record BridgeSnapshot(
                 .toList();
     }
 
-    /** As configured. */
+    /** Returns the configured state. */
     @JsonProperty
     String configState() {
         return enabled ? "enabled" : "disabled";
@@ -318,7 +318,7 @@ public record BridgeSnapshot(
 
     /** The state of the source session, from best to worst. */
     public enum Local {
-        /** Also for a disabled bridge. */
+        /** The source has confirmed the subscription. A disabled bridge also reports this. */
         @JsonEnumDefaultValue
         SUBSCRIBED,
         /** Accepts no new messages, because this instance is being removed. */

@@ -48,10 +48,10 @@ public record BufferSnapshot(
 
     /** Whether there is a store. */
     public enum Status implements Labelled {
-        /** On every node. */
+        /** The partition runs on every node. */
         @JsonEnumDefaultValue
         RUNNING,
-        /** Not everywhere. */
+        /** The partition is missing on at least one node. */
         MISSING
     }
 }

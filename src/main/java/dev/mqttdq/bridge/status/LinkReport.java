@@ -27,7 +27,7 @@ public record LinkReport(
 
     public static final LinkReport NONE = new LinkReport(0, 0, 0, Bottleneck.NONE);
 
-    /** Without a connection. */
+    /** Creates the report of a bridge without a connection. */
     public LinkReport(long rttMs, long window, long bytesSent, Bottleneck bottleneck) {
         this(rttMs, window, bytesSent, bottleneck, null);
     }

@@ -190,7 +190,7 @@ public final class Migration {
         }
     }
 
-    /** Without limits or keys, so that nothing is dropped or replaced. */
+    /** Opens the log without limits or keys, so that nothing is dropped or replaced. */
     private static PartitionQueue open(PartitionQueues engine, LogId log) {
         PartitionQueue queue = StoreFutures.await(
                 engine.begin(log, new PartitionId("migrate", 0), PartitionSettings.UNLIMITED, new QueueCounters()));

@@ -23,7 +23,7 @@ public final class TimeRange {
         return from != null || to != null;
     }
 
-    /** As query parameters, with fixed times, so that several requests select the same messages. */
+    /** Returns the range as query parameters, with fixed times, so that several requests select the same messages. */
     public String query(String topic) {
         Instant now = Instant.now();
         return "?topic=" + ServiceClient.encode(topic) + (from == null ? "" : "&from=" + parse("--from", from, now))

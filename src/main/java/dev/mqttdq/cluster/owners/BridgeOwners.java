@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Reaches the instance that runs a bridge in a shared engine. Thread-safe. */
 public final class BridgeOwners {
-    /** Longer than the longest verification. */
+    /** This timeout exceeds the longest verification. */
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(60);
 
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);

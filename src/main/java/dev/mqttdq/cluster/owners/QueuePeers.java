@@ -137,7 +137,7 @@ public final class QueuePeers extends RemoteQueues {
         }
     }
 
-    /** Its own log says why; one that starts has a moment for it. */
+    /** Warns about a peer that reports no listener, after a grace period for its start. The peer's own log has the cause. */
     private void warnIfUnheard(ServerAddress peer, QueueNode node) {
         if (!node.queues() || node.entrance() != null) {
             unheard.remove(peer);

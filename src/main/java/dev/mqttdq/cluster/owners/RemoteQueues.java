@@ -42,7 +42,7 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
 
     static final JsonMapper JSON = JsonMapper.shared();
 
-    /** Longer than for a read: creating a queue waits for the local broker's SUBACK. */
+    /** This timeout exceeds that of a read, because creating a queue waits for the local broker's SUBACK. */
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(20);
 
     final LocalNode self;

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 /** Sizes in configuration: integer bytes, or a number with KB, MB or GB in any case, in steps of 1024. */
 public final class ByteSize {
 
-    /** In ascending order; each is a shift by ten bits. */
+    /** The units in ascending order; each is a shift by ten bits. */
     private static final String UNITS = " KMGT";
 
     private static final Pattern SIZE = Pattern.compile(

@@ -263,7 +263,7 @@ final class KeyAdvice {
                         || words(key).anyMatch(other -> NearestName.isTypo(word, other)));
     }
 
-    /** In the singular. */
+    /** Returns the words of a key in the singular. */
     private static Stream<String> words(String key) {
         return Stream.of(key.replaceAll("(?<=[a-z])(?=[A-Z])", "_")
                         .toLowerCase(Locale.ROOT)

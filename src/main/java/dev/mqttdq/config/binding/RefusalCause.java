@@ -14,7 +14,7 @@ final class RefusalCause {
     private static final Pattern QUOTES = Pattern.compile("^[\"'“”‘’„]|[\"'“”‘’]$");
     private static final Pattern DIGIT_SEPARATOR = Pattern.compile("(?<=\\d)[,._' ](?=\\d{3}(?!\\d))");
 
-    /** By the start of a refused hash. The text is never quoted, because it may be a password. */
+    /** The kinds of unsupported hash, by their prefix. The text is never quoted, because it may be a password. */
     private static final List<Map.Entry<String, String>> HASH_KINDS = List.of(
             Map.entry("\\$2[aby]?\\$", "it is a bcrypt hash; put {bcrypt} in front of it"),
             Map.entry("[^:$]+:\\$\\w+\\$", "it is a whole line of a password file; remove the name and the colon"),
@@ -28,7 +28,7 @@ final class RefusalCause {
             Map.entry("(?i)\\{S?SHA[-\\d]*}", "a plain SHA digest is not supported"),
             Map.entry("(?i)\\$?pbkdf2", "this notation of PBKDF2 is not supported"));
 
-    /** Longer than any value that these repairs are meant for. */
+    /** This length exceeds any value that these repairs are meant for. */
     private static final int LONGEST = 1_000;
 
     private RefusalCause() {}

@@ -145,7 +145,7 @@ public record Setting(
                                         "<name>", record instanceof BridgeSettings bridge ? bridge.name() : ""))));
     }
 
-    /** Its value in a record; null if it is unset or its group is absent. */
+    /** Returns this setting's value in a record; null if it is unset or its group is absent. */
     @Nullable
     Object value(Object record) {
         return value(way, record);

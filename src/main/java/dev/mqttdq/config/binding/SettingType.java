@@ -64,7 +64,7 @@ public record SettingType(
     /** The keyword for no limit. */
     static final String INFINITY = "infinity";
 
-    /** Longer than any real wait, and short enough for arithmetic without overflow. */
+    /** This duration exceeds any real wait, and is short enough for arithmetic without overflow. */
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
     public static final SettingType BOOLEAN = new SettingType(Kind.BOOLEAN, "must be true or false", raw -> {

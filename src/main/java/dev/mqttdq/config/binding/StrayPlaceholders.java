@@ -18,13 +18,13 @@ final class StrayPlaceholders {
 
     static final String NO_VARIABLES = "numbers and booleans cannot use variables";
 
-    /** As in Spring and shells, in Kubernetes, in template engines and, as the whole value, in shells and on Windows. */
+    /** Matches the placeholders of Spring, shells, Kubernetes and template engines and, as the whole value, those of shells and Windows. */
     private static final Pattern PLACEHOLDER = Pattern.compile(
             "\\$\\{\\??([A-Za-z_][\\w.-]{0,99})(?::[^}]{0,200})?}|\\$\\(([A-Z_]\\w{0,99})\\)|\\{\\{ *\\.?([\\w.]{1,99}) *}}"
                     + "|^\\$([A-Z][A-Z0-9_]{3,99})$|^%([A-Z][A-Z0-9_]{2,99})%$"
                     + "|(?i:^(?:[$<{]|env:)([a-z_-]{0,40}(?:pass|pw|secret|token)[a-z_-]{0,40})[>}]?$)");
 
-    /** As in Log4j, Terraform and PowerShell. */
+    /** Matches the environment prefixes of Log4j, Terraform and PowerShell. */
     private static final Pattern ENV_NAMESPACE = Pattern.compile("(?i)(?<=\\$|\\$\\{)env[:.](?=[a-z_])");
 
     /** Forms that would be too frequent in a random password or a regular expression. */

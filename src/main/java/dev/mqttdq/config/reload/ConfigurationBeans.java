@@ -45,7 +45,7 @@ public class ConfigurationBeans {
                 Clock.systemUTC());
     }
 
-    /** Before any bridge connects, and not in a run that only records a class-data archive. */
+    /** Saves the configuration before any bridge connects, but not in a run that only records a class-data archive. */
     @Bean
     StartStep configurationSaving(ConfigurationService configurations) {
         return new StartStep(Phases.SITE, configurations::startSaving);

@@ -12,8 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What differs between two configurations, in bridges, and whether anything does in message queues; neither touches the
- * other. Compared are resolved settings, the remote's included: spelling,
+ * The differences between two configurations: for each bridge, and whether any message queue differs. Compared are resolved settings, the remote's included: spelling,
  * order and written defaults make no difference.
  *
  * @param bridges those that differ, by name
@@ -23,7 +22,7 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
 
     private static final Settings<BridgeSettings> BRIDGE = new Settings<>(BridgeSettings.class);
 
-    /** What has become of a bridge, and how much it takes. */
+    /** How a bridge has changed, which decides whether it is rebuilt. */
     public enum Kind {
         /** It was not there; enabled or not. */
         ADDED("added"),
@@ -31,7 +30,7 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
         REMOVED("removed"),
         /** It was enabled and is not any more. */
         DISABLED("disabled"),
-        /** Only what is read for each message differs: connections and subscription stay. */
+        /** Only settings that are read for each message differ, so the connections and the subscription stay. */
         SENDING_ONLY("reconfigured"),
         /** It has to be stopped and restarted. */
         REBUILD("rebuilt");
@@ -84,7 +83,7 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
         return bridges.isEmpty() && !queues;
     }
 
-    /** As the log has it. */
+    /** Returns the word that the log uses. */
     @Override
     public String toString() {
         Stream<String> changes =

@@ -89,7 +89,7 @@ public final class ConfigurationService
 
     private Set<String> secretsPolled = Set.of();
 
-    /** Only on this service's thread. Holds the file's secrets and the names of its variables, but not their values. */
+    /** The active file, which only this service's thread uses. Holds the file's secrets and the names of its variables, but not their values. */
     private Map<String, Object> activeFile = Map.of();
 
     /** The fingerprint of that content; null after a start from the last good version. */
@@ -440,7 +440,7 @@ public final class ConfigurationService
                 : loaded;
     }
 
-    /** Only on this service's thread. */
+    /** Reloads the configuration. Call it on this service's thread. */
     Reload reloadNow() {
         RefreshEvent event = new RefreshEvent(this);
         events.publishEvent(event);

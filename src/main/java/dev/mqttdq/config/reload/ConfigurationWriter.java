@@ -79,7 +79,7 @@ public final class ConfigurationWriter {
     /** How a text changes the sections other than {@code bridges}, {@code remotes} and {@code local}. */
     public enum Mode {
         REPLACE,
-        /** Their omitted keys are kept, for a client that does not show these sections. */
+        /** Keys that a request omits are kept, for a client that does not show these sections. */
         MERGE
     }
 

@@ -132,7 +132,7 @@ public record BrokerSettings(
         return isLocal() ? LOCAL : "remotes." + name;
     }
 
-    /** Its name for use in log and error messages. */
+    /** Returns the broker's name for log and error messages. */
     public String called() {
         if (isListener()) {
             return "the listener";

@@ -34,7 +34,7 @@ public record ListenerSsl(
         @Quiet @DefaultValue("60s") @Min(1_000) @Max(3_600_000)
         Duration handshakeTimeout) {
 
-    /** With the default of every other setting; without TLS if the name is null. */
+    /** Creates settings with a bundle and all other defaults; without TLS if the name is null. */
     public static ListenerSsl ofBundle(@Nullable String bundle) {
         return new ListenerSsl(
                 0, null, null, null, null, SslSettings.Verify.VERIFY_NONE, bundle, Duration.ofSeconds(60));

@@ -119,7 +119,7 @@ public record MessageQueueSettings(
         return Records.copy(MessageQueueSettings.class, this, Map.of("name", otherName, "topicFilter", otherFilter));
     }
 
-    /** For a declaration that leaves the type open. */
+    /** Takes the type of an existing queue, for a declaration that leaves it open. */
     public MessageQueueSettings withTypeOf(MessageQueueSettings existing) {
         KeyExpression key = existing.keyExpression();
         return key == null

@@ -41,7 +41,7 @@ public record MessageQueuesSettings(
         Defaults defaults,
         Set<String> untyped) {
 
-    /** With the defaults of v1. */
+    /** Creates settings with the defaults of v1. */
     public MessageQueuesSettings(
             Options options,
             Listener listener,
@@ -144,7 +144,7 @@ public record MessageQueuesSettings(
 
         public static final String KEY = "queues.listener";
 
-        /** With TLS from a bundle on all ports, or without TLS. */
+        /** Creates a listener with TLS from a bundle on all ports, or without TLS. */
         public Listener(
                 Switch enabled,
                 @Nullable String address,

@@ -78,7 +78,7 @@ public record ConfigMapSnapshot(@Nullable String config, String application) {
         return ConfigFile.fingerprint((config + "\0" + application).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Not the text, which may contain passwords. */
+    /** Omits the text, which may contain passwords. */
     @Override
     public String toString() {
         return "ConfigMap " + fingerprint();

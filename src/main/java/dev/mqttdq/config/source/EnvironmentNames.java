@@ -38,7 +38,7 @@ public final class EnvironmentNames {
     private static final Pattern QUOTED_KEY = Pattern.compile("'(?:mqtt-dq\\.)?([\\w.<>-]+)'");
     private static final Pattern OURS = Pattern.compile("MQTT_?DQ_(.+)");
 
-    /** Those of the service itself, the launcher and the commands. */
+    /** The variables that the service itself, the launcher and the commands read. */
     private static final List<String> READ_ELSEWHERE = Stream.concat(
                     ServiceProperties.byKey().keySet().stream().map(key -> key.replaceAll("[.-]", "_")),
                     Stream.of("secrets_dir", "cache_dir", "low_memory", "url"))

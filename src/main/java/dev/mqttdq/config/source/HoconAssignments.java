@@ -27,7 +27,7 @@ final class HoconAssignments {
     /** All tokens so far except separators, to compare the blocks in lists. */
     private final StringBuilder consumed = new StringBuilder();
 
-    /** By their full path. Replacing a list of blocks, such as ACL rules, loses them however its key is written. */
+    /** The assignments of lists of blocks, by their full path. Replacing a list of blocks, such as ACL rules, loses them however its key is written. */
     private final Map<String, Assignment> listsOfBlocks = new HashMap<>();
 
     /** Empty at the end of the text. */

@@ -79,7 +79,7 @@ public record ServiceProperties(
             @DefaultValue("60s") Duration drainTimeout) {}
 
     /**
-     * For code that runs before the application context. An invalid value gets its default here, because loading the
+     * Reads the properties for code that runs before the application context. An invalid value gets its default here, because loading the
      * configuration reports it together with all other problems.
      */
     public static ServiceProperties of(ConfigurableEnvironment environment) {

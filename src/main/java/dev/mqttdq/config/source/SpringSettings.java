@@ -96,7 +96,7 @@ public final class SpringSettings {
         return tree;
     }
 
-    /** Only a warning, because releases start with such a key. */
+    /** Warns about an unknown key. Earlier releases accepted such keys, so rejecting one would break an upgrade. */
     private static void warnIfUnknown(String key, Findings findings) {
         if (SERVICE_KEYS.stream().map(NearestName::uniform).noneMatch(NearestName.uniform(key)::equals)) {
             findings.warn(PREFIX + "." + Printable.of(key) + " is ignored: " + Findings.unknown(key, SERVICE_KEYS));

@@ -47,7 +47,7 @@ public record StartupProperties(Map<String, Object> values) {
                 .toList();
     }
 
-    /** Not the values, which may be passwords. */
+    /** Omits the values, which may be passwords. */
     @Override
     public String toString() {
         return values.keySet().toString();

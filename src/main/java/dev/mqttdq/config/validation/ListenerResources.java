@@ -69,7 +69,7 @@ public final class ListenerResources {
         return problems;
     }
 
-    /** Only two different IPv4 addresses of single interfaces are known not to. */
+    /** Only two different IPv4 addresses of single interfaces are known not to overlap. */
     private static boolean mayOverlap(@Nullable String one, @Nullable String other) {
         String single = "[1-9][0-9.]+";
         return one == null || other == null || one.equals(other) || !one.matches(single) || !other.matches(single);

@@ -26,7 +26,7 @@ public record MemoryBudget(long heapBytes) {
         return heapBytes + 2 * bufferBytes() + NATIVE_BYTES;
     }
 
-    /** For all received messages that are not stored yet; outgoing messages get as much again. */
+    /** The bytes for all received messages that are not stored yet; outgoing messages get as much again. */
     public long bufferBytes() {
         return heapBytes / 8;
     }
@@ -65,7 +65,7 @@ public record MemoryBudget(long heapBytes) {
         return (int) Math.max(4, heapBytes / 8 / (2 * MEGABYTE));
     }
 
-    /** For one Prometheus scrape of the fleet's sites. A scrape takes about four times its size, and several can run at once. */
+    /** The bytes for one Prometheus scrape of the fleet's sites. A scrape takes about four times its size, and several can run at once. */
     public long fleetBytes() {
         return heapBytes / 16;
     }

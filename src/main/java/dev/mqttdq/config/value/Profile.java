@@ -37,7 +37,7 @@ public enum Profile {
     /** Self-hosted, so no host name identifies it, and its size limits are the operator's choice. */
     EMQX("(?!)", new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 0), ".*");
 
-    /** What of a topic AWS does not count: the name of the rule that takes the message. */
+    /** The part of a topic that AWS does not count: the name of the rule that receives the message. */
     private static final Pattern RULE = Pattern.compile("^\\$aws/rules/[^/]+/");
 
     private final Pattern hosts;
@@ -157,7 +157,7 @@ public enum Profile {
                 .findFirst();
     }
 
-    /** As in the configuration. */
+    /** Returns the name that the configuration uses. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -17,7 +17,7 @@ public final class SecretText {
 
     private static final Pattern JWT = Pattern.compile("eyJ[\\w-]{8,}\\.[\\w-]{8,}");
 
-    /** As in the user names of AWS IoT custom authorizers, and in shared access signatures. */
+    /** Matches secrets in the user names of AWS IoT custom authorizers, and in shared access signatures. */
     private static final Pattern PARAMETER =
             Pattern.compile("(?i)[?&;][^?&;=]{0,64}(token|sig|key|pass|secret|credential)[^?&;=]{0,64}=");
 

@@ -87,7 +87,7 @@ final class BatchPacker {
     private long number;
     private int turn;
 
-    /** Since when messages have been waiting, and when the last one joined them. */
+    /** The time since which messages have been waiting. */
     private long waitingSince;
 
     private long collectedAt;

@@ -48,7 +48,7 @@ final class StreamCursor {
 
     final PartitionFeed feed;
 
-    /** For messages that were stored before batching was switched on. It ends with the process, which may duplicate them. */
+    /** The stream ID of messages that were stored before batching was switched on. It ends with the process, which may duplicate them. */
     private final String fallbackStream;
 
     private final boolean receipts;
@@ -64,7 +64,7 @@ final class StreamCursor {
     private int unsettledSections;
     private long unsettledWeight;
 
-    /** Of the last message taken from the feed. Before the first, it assumes a large one. */
+    /** The weight of the last message taken from the feed. Before the first, it assumes a large one. */
     private int lastWeight = 64 << 10;
 
     private @Nullable UnconfirmedMessage unconfirmed;

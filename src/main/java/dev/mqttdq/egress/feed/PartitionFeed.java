@@ -74,7 +74,7 @@ public final class PartitionFeed {
     /** The last message that has left the read-ahead since the rewind. */
     private long lastOffset = -1;
 
-    /** From a rewind with messages until the next read. The store counts them as dispatched until it has rewound. */
+    /** True from a rewind with messages until the next read. The store counts them as dispatched until it has rewound. */
     private boolean requeued;
 
     private List<FormerPartition> predecessors = List.of();

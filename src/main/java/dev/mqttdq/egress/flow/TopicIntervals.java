@@ -15,7 +15,7 @@ public final class TopicIntervals {
 
     private static final int MAX_TOPICS = 50_000;
 
-    /** In the order of sending, on the loop's clock. */
+    /** The time at which each topic was last sent, oldest first, on the loop's clock. */
     private final Map<String, Long> sentAt = new LinkedHashMap<>();
 
     /** Nanoseconds until the topic may be published again; zero or less if it may be now. */

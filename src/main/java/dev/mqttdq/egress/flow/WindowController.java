@@ -11,7 +11,7 @@ final class WindowController {
 
     private static final double SECOND = 1e9;
 
-    /** Less than a second of a 64 kbit/s link. */
+    /** This is less than a second of a 64 kbit/s link. */
     static final long INITIAL_BYTES = 7_000;
 
     private static final double GROWTH_GAIN = 2.8;

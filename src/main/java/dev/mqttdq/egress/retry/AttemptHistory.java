@@ -21,7 +21,7 @@ public final class AttemptHistory {
     private final TreeMap<Long, Failures> byOffset = new TreeMap<>();
     private final TreeSet<Long> suspects = new TreeSet<>();
 
-    /** By topic, because the message that follows or replaces a failing one is likely to fail too. */
+    /** The hang-ups are kept by topic, because the message that follows or replaces a failing one is likely to fail too. */
     private final Map<String, HangUp> hangUps = new LinkedHashMap<>();
 
     private long readUpTo;

@@ -37,7 +37,7 @@ public record HangUp(
         }
     }
 
-    /** For a suspect that has to wait for its first lone attempt, because the connect budget is used up. */
+    /** Creates the entry of a suspect that has to wait for its first lone attempt, because the connect budget is used up. */
     public static HangUp untested(long offset, String description, long now) {
         return new HangUp(offset, 0, new Evidence(now, 0, 0, 0), now, now, false, description);
     }
@@ -46,7 +46,7 @@ public record HangUp(
         return count == 0 && evidence.attempts == 0;
     }
 
-    /** For a result of {@link HangUpEvidence#hungUp}: whether the message becomes a dead letter. */
+    /** Whether a result of {@link HangUpEvidence#hungUp} makes the message a dead letter. */
     public boolean isConclusive() {
         return count == 0;
     }

@@ -35,7 +35,7 @@ public sealed interface Outgoing {
         return of(message, settings, limits, settings.remote().profile(), v5, nowMillis);
     }
 
-    /** For a message inside a batch, which no limit of the remote affects. */
+    /** Prepares a message inside a batch, which no limit of the remote affects. */
     static Outgoing inBatch(BridgeMessage message, BridgeSettings settings, long nowMillis) {
         return of(message, settings, Connack.UNLIMITED, null, true, nowMillis);
     }

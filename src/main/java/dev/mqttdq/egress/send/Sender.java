@@ -169,7 +169,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
     /** Returns all messages to the disk. Nothing may be in flight. */
     public abstract void rewind();
 
-    /** Of the topics, or with batches the partitions, that are parked. Forgets those whose message is gone. */
+    /** Returns the hang-ups of the parked topics or, with batches, of the parked partitions. Forgets those whose message is gone. */
     protected abstract Collection<HangUp> parkedHangUps();
 
     /** Fails the packets that were in flight at the end of a connection, as the {@link ClosePolicy} has decided. */

@@ -19,7 +19,7 @@ import org.springframework.util.Assert;
  */
 public abstract class Transmission implements PublishAttempt, Consumer<@Nullable RemoteException> {
 
-    /** In this order, without skipping one. */
+    /** A transmission passes through these states in order, without skipping one. */
     private enum State {
         CREATED,
         IN_FLIGHT,

@@ -31,7 +31,7 @@ public final class PositionStore {
 
     private static final Pattern KEY = Pattern.compile("batch (\\d{1,5}) (\\S+) (\\d{1,16})(?: (\\d{1,16}))?");
 
-    /** More than one commit can append to a partition. */
+    /** This exceeds what one commit can append to a partition. */
     private static final int MAX_RECOVERED = 3 * BatchHeader.MAX_MESSAGES;
 
     private static final int READ_MESSAGES = 1_000;
@@ -96,7 +96,7 @@ public final class PositionStore {
                 + (settledBelow == 0 ? "" : " " + settledBelow);
     }
 
-    /** As last saved or set. */
+    /** Returns the mode that was last saved or set. */
     boolean isListenOnly() {
         return listenOnly;
     }

@@ -13,7 +13,7 @@ import java.util.Map;
  */
 final class QueueSpace {
 
-    /** What each batch topic has added counts for this long. */
+    /** The bytes that a batch topic has added count for this long. */
     private static final long PERIOD = Duration.ofSeconds(10).toNanos();
 
     /** The most that a message adds to a segment file besides its record, if it has a commit of its own. */

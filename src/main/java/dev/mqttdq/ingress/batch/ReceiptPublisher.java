@@ -45,7 +45,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
     private final SourceMonitor monitor;
     private final String receiver;
 
-    /** By batch topic, then by stream and kind. */
+    /** The waiting entries by batch topic, then by stream and kind. */
     private final Map<String, Map<String, Receipt.Entry>> pending = new LinkedHashMap<>();
 
     private int pendingEntries;

@@ -53,7 +53,7 @@ final class StreamPositions {
         /** The streams that its topic has begun since this one was last used. Many show that its sender has restarted and left it. */
         private int successors;
 
-        /** Since when every section has lacked its predecessor; null if the last one did not. Not saved. */
+        /** The time since which every section has lacked its predecessor; null if the last one did not. Not saved. */
         private @Nullable Long gapSinceMillis;
 
         private Stream(String topic, String id) {
@@ -169,7 +169,7 @@ final class StreamPositions {
         }
     }
 
-    /** Of equals, the least recently used. */
+    /** Returns the stream of the highest rank; among equals, the least recently used. */
     private Stream highest(ToIntFunction<Stream> rank, Stream except) {
         Stream found = null;
         for (Map<String, Stream> ofTopic : byTopic.values()) {
@@ -217,7 +217,7 @@ final class StreamPositions {
         return saved;
     }
 
-    /** Also forgets the streams that have been silent for long. */
+    /** Returns all streams to be saved, and forgets those that have been silent for long. */
     List<SavedStream> takeAll(long nowMillis) {
         List<SavedStream> saved = new ArrayList<>();
         for (Stream stream : byTopic.values().stream()

@@ -17,7 +17,7 @@ public final class ClientProblems {
 
     private static final long VISIBLE_NANOS = Duration.ofMinutes(5).toNanos();
 
-    /** For each group, so that a common problem cannot hide another. */
+    /** The limit applies to each group, so that a common problem cannot hide another. */
     private static final int MAX_CLIENTS = 5;
 
     private record Group(String kind, boolean degraded, boolean lost) {}

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FilterRequests {
 
-    /** Less than the wait for the first retry. */
+    /** This is shorter than the wait for the first retry. */
     private static final Duration STABLE_LIFETIME = Duration.ofSeconds(4);
 
     private final Set<TopicFilter> due = new LinkedHashSet<>();
@@ -141,7 +141,7 @@ final class FilterRequests {
         return List.copyOf(granted);
     }
 
-    /** Of the filters granted on this connection. */
+    /** Returns the lowest QoS of the filters granted on this connection. */
     Optional<Qos> lowestQos() {
         return Optional.ofNullable(lowestQos);
     }

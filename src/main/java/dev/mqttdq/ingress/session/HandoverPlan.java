@@ -17,7 +17,7 @@ import java.util.Objects;
  */
 record HandoverPlan(LocalSubscription target, List<LocalSubscription> drained, RenamedTopics topics) {
 
-    /** Also removes the sessions that the operator has left to the original site from the store. */
+    /** Plans the handover, and removes from the store the sessions that the operator has left to the original site. */
     static HandoverPlan prepare(LocalSubscription subscription, SessionStore store) {
         SessionOwners owners = store.owners();
         LocalSubscription configured = subscription.withClientId(subscription.targetClientId());

@@ -22,7 +22,7 @@ public record IngressState(
         this(connected, subscribed, problem, presence, List.of());
     }
 
-    /** Before the first attempt has ended. */
+    /** The state before the first attempt has ended. */
     public static final IngressState INITIAL = new IngressState(false, false, null, Presence.STAYING);
 
     /** The problem, or else the most severe degrading warning with its remedy; null if there is neither. */

@@ -69,7 +69,7 @@ public final class RetainedReplay {
     private final SubscribingConnection connection;
     private final boolean v5;
 
-    /** Those that mark a copy; empty if the broker supports none. */
+    /** The subscription identifiers that mark a copy; empty if the broker supports none. */
     private final Set<Integer> identifiers;
 
     private final AtomicInteger unanswered;
@@ -133,7 +133,7 @@ public final class RetainedReplay {
         return current == connection && !identifiers.isEmpty() && !failed && awaitsCopy;
     }
 
-    /** Its round has ended, so it is not repeated. */
+    /** The replay's round has ended, so it is not repeated. */
     void abandon() {
         awaitsCopy = false;
     }

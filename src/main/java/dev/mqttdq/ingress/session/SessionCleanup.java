@@ -38,7 +38,7 @@ public final class SessionCleanup {
     private final SessionStore sessions;
     private final ClientRuntime runtime;
     private final Map<String, SupervisedConnection> attempts = new HashMap<>();
-    /** By server. Includes removed remotes, whose sessions still have to be ended. */
+    /** The brokers by server. Includes removed remotes, whose sessions still have to be ended. */
     private final Map<String, BrokerSettings> brokers = new HashMap<>();
 
     public SessionCleanup(SessionStore sessions, ClientRuntime runtime) {

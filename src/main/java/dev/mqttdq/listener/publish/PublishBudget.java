@@ -23,7 +23,7 @@ public final class PublishBudget {
     /** The objects that accompany a message. */
     private static final int OVERHEAD_BYTES = 512;
 
-    /** More would not make one client faster. */
+    /** A larger share would not make one client faster. */
     private static final long MAX_SHARE_BYTES = 2L << 20;
 
     /** Beside other uploads, one leaves up to this multiple of its size free, so that smaller packets can pass. */
@@ -251,7 +251,7 @@ public final class PublishBudget {
             lane.pool.usedBytes += more;
         }
 
-        /** Also withdraws a request that waits. Call it once. */
+        /** Releases the reservation, or withdraws it if it is still waiting. Call it once. */
         public void release() {
             if (decoded) {
                 lane.decodedBytes -= heldBytes;

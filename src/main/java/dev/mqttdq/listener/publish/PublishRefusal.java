@@ -63,7 +63,7 @@ public record PublishRefusal(Outcome outcome, String reason, String advice) {
         };
     }
 
-    /** For a packet that is not decoded. */
+    /** Creates the refusal of a packet that is not decoded. */
     public static PublishRefusal invalid(String reason, boolean tooLarge) {
         return new PublishRefusal(
                 Outcome.REJECTED,

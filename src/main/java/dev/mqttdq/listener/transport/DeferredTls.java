@@ -15,7 +15,7 @@ import javax.net.ssl.SSLEngine;
  */
 public final class DeferredTls extends ByteToMessageDecoder {
 
-    /** More than a usual ClientHello. Up to here, reading continues so that a close is noticed. */
+    /** This exceeds a usual ClientHello. Up to here, reading continues so that a close is noticed. */
     private static final int MAX_HELD_BYTES = 4096;
 
     private final Supplier<SSLEngine> engines;

@@ -25,7 +25,7 @@ public final class ExpiringDevices {
     private final InstantSource clock;
     private final int maxDevices;
 
-    /** By user name, so that a renewed certificate replaces its predecessor. */
+    /** The devices are kept by user name, so that a renewed certificate replaces its predecessor. */
     private final Map<String, Device> devices = new HashMap<>();
 
     private static final class Device {

@@ -64,12 +64,12 @@ final class BrokerWatch implements ConnectionObserver {
     private final ConnectThrottle throttle = new ConnectThrottle();
     private final Ban ban = new Ban();
 
-    /** By client ID, or by the name of a connection whose ID is that of the user who opens it. */
+    /** The budgets by client ID, or by the name of a connection whose ID is that of the user who opens it. */
     private final Map<String, ConnectBudget> budgets = new HashMap<>();
 
     private final List<CloseDiagnosis.Close> closes = new ArrayList<>();
 
-    /** By client ID. */
+    /** The diagnoses by client ID. */
     private final Map<String, Diagnosis> diagnoses = new HashMap<>();
 
     /** The latest one of each kind that concerns all users of the broker. */
@@ -78,7 +78,7 @@ final class BrokerWatch implements ConnectionObserver {
     private final Map<MqttConnection, Watched> connections = Collections.synchronizedMap(new LinkedHashMap<>());
     private final Map<String, Long> loggedAt = new HashMap<>();
 
-    /** Apart from the other connections, because every bridge of the broker calls {@link #warnings}. */
+    /** These are kept apart from the other connections, because every bridge of the broker calls {@link #warnings}. */
     private final Map<MqttConnection, LinkWarning> substituteIds = new LinkedHashMap<>();
 
     private final Set<MqttConnection> ignoringPings = new HashSet<>();
@@ -250,7 +250,7 @@ final class BrokerWatch implements ConnectionObserver {
         }
     }
 
-    /** Of this client's last disconnect; null if there is nothing to say. */
+    /** Returns the diagnosis of this client's last disconnect; null if there is none. */
     synchronized @Nullable LinkWarning diagnosis(String clientId) {
         Diagnosis diagnosis = diagnoses.get(clientId);
         return diagnosis == null ? null : diagnosis.warning;

@@ -21,7 +21,7 @@ final class CloseDiagnosis {
     private static final int CLOSES_FOR_PATTERN = 3;
     private static final int CLOSES_FOR_REPORT = 5;
 
-    /** Longer than the longest reconnect delay of a competing client. */
+    /** This exceeds the longest reconnect delay of a competing client. */
     static final Duration SHORT_LIVED = Duration.ofSeconds(90);
 
     /** A client with the same ID that reconnects at once also causes regular closes. */

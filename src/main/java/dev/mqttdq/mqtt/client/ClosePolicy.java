@@ -69,7 +69,7 @@ public final class ClosePolicy {
     /** Keeps users that disagree on the settings, during a reload, from reconnecting in a tight loop. */
     private static final Duration REPLACING_DELAY = Duration.ofMillis(500);
 
-    /** About 4 s, because a quota needs time to refill. */
+    /** These steps give about 4 s, because a quota needs time to refill. */
     private static final int RATE_LIMIT_STEPS = 3;
 
     /** Some early closes count, because a nearer proxy may close on the message, or the remote on its PUBREL. */

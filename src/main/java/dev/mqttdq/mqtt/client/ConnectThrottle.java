@@ -36,7 +36,7 @@ final class ConnectThrottle {
         int mostSockets;
         long lastFailure;
 
-        /** After the last failure; null until a user asks for its turn. */
+        /** The delay after the last failure; null until a user requests a permit. */
         @Nullable
         Duration delay;
 

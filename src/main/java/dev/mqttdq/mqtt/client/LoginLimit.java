@@ -96,7 +96,7 @@ final class LoginLimit {
         return isImposed() && mayApplyTo(broker);
     }
 
-    /** While it is, nothing else may connect or publish. */
+    /** Whether a check is running, during which nothing else may connect or publish. */
     boolean isChecking() {
         return checking;
     }

@@ -49,20 +49,20 @@ public final class Network implements AutoCloseable {
 
     private final TlsClients tls;
     private final BrokerConnection.Services services;
-    /** By server and exact client ID, or by remote and index among its connections. */
+    /** The shared connections by server and exact client ID, or by remote and index among its connections. */
     private final Map<List<Object>, SharedConnection> shared = new ConcurrentHashMap<>();
 
-    /** By the broker's key and server. */
+    /** The watches by the broker's key and server. */
     private final Map<List<String>, BrokerWatch> watches = new ConcurrentHashMap<>();
 
     private int runId;
 
-    /** Without SSL bundles. */
+    /** Creates a network without SSL bundles. */
     public Network() {
         this(new NioPlatform());
     }
 
-    /** Without SSL bundles. */
+    /** Creates a network without SSL bundles. */
     public Network(Platform platform) {
         this(platform, new TlsClients(new DefaultSslBundleRegistry()));
     }
@@ -96,7 +96,7 @@ public final class Network implements AutoCloseable {
         return services.resolver();
     }
 
-    /** For jitter and identifiers. */
+    /** The random source for jitter and identifiers. */
     public RandomGenerator random() {
         return platform.random();
     }

@@ -40,7 +40,7 @@ public final class RenewedFiles {
         this.changed = changed;
     }
 
-    /** To be called before the first connection begins. */
+    /** Starts watching the broker's files. Call it before the first connection begins. */
     public static void watch(BrokerSettings broker, ClientRuntime runtime, Runnable changed) {
         if (!broker.files().isEmpty() || broker.ssl().bundle() != null) {
             new RenewedFiles(broker, runtime, changed).poll();

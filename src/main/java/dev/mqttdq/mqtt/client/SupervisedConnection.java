@@ -100,7 +100,7 @@ public final class SupervisedConnection {
     /** Whether the listener has learned of a failed attempt since the last connection. */
     private boolean outageReported;
 
-    /** For how long a new connection still shows a conflict. */
+    /** The time for which a new connection still shows a conflict. */
     private Duration conflictVisible = Duration.ZERO;
 
     /** @param watched whether the broker's {@link BrokerWatch} sees the connections */
@@ -216,7 +216,7 @@ public final class SupervisedConnection {
     }
 
     /**
-     * For a listener that waits for its messages in flight before the connection returns to the primary server or to MQTT 5. It may
+     * Lets the listener wait for its messages in flight before the connection returns to the primary server or to MQTT 5. It may
      * discard a task, which is offered again after the next successful check.
      */
     public SupervisedConnection reconnectingThrough(Executor whenIdle) {
@@ -259,7 +259,7 @@ public final class SupervisedConnection {
                 || budget.canAffordHangUp(attempt.settings.broker(), ioThread.nanoTime());
     }
 
-    /** For the status; null unless the next connect waits for its budget. */
+    /** Describes the wait for the status; null unless the next connect waits for its budget. */
     public @Nullable String budgetWait() {
         return budgetWait;
     }
@@ -395,7 +395,7 @@ public final class SupervisedConnection {
                 : Duration.ZERO;
     }
 
-    /** For the status only; null unless the broker has reported that another client uses the same client ID. */
+    /** Describes a conflict for the status; null unless the broker has reported that another client uses the same client ID. */
     public @Nullable String clientIdConflict() {
         return diagnosis == null
                         || !diagnosis.kind().equals(CloseDiagnosis.CONFLICT)
@@ -404,7 +404,7 @@ public final class SupervisedConnection {
                 : diagnosis.message();
     }
 
-    /** For the status only: the last disconnect, with what it has in common with the earlier ones. */
+    /** Describes the last disconnect for the status, with what it has in common with the earlier ones. */
     public String describe(RemoteException reason) {
         return reason.getMessage()
                 + (diagnosis == null || reason.disconnect() == null || clientIdConflict() != null

@@ -18,7 +18,7 @@ final class Arrivals {
     private final Consumer<List<InboundPublish>> listener;
     /** Identifiers of QoS 2 whose message is not acknowledged yet. */
     private final BitSet unacknowledged = new BitSet();
-    /** Those whose PUBREC has left, until PUBREL comes: they stand for the same message still. */
+    /** The QoS 2 packet IDs between our PUBREC and the PUBREL. A PUBLISH with such an ID is a duplicate. */
     private final BitSet unreleased = new BitSet();
 
     private List<InboundPublish> together = new ArrayList<>();

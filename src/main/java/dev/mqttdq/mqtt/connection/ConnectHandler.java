@@ -89,7 +89,7 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Without this, messages that arrive after DISCONNECT are ignored. */
+    /** Passes on the messages that arrive after DISCONNECT, which are otherwise ignored. */
     void passLateMessages(Consumer<InboundPublish> receiver) {
         lateMessages = receiver;
     }

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  */
 final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
 
-    /** More than a second's ping responses, including TLS and WebSocket framing. */
+    /** This exceeds a second's ping responses, including TLS and WebSocket framing. */
     private static final int DATA_BYTES = 100;
 
     private static final int RECEIVING_SECONDS = 10;

@@ -126,7 +126,7 @@ final class MarkerCheck {
         subscribe(topic, code -> finish(null));
     }
 
-    /** Without the No Local option of MQTT 5, so that this client receives its own message. */
+    /** Subscribes without the No Local option of MQTT 5, so that this client receives its own message. */
     private void subscribe(String topic, IntConsumer reasonCode) {
         outbound.request(id -> Packets.subscribe(id, topic, 0, Qos.AT_MOST_ONCE, 0, false), reasonCode);
     }

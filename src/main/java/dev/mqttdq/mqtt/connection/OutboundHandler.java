@@ -319,7 +319,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         ctx.fireChannelReadComplete();
     }
 
-    /** Since the last MQTT packet in either direction; a closing TLS alert or WebSocket frame does not count. */
+    /** Returns the time since the last MQTT packet in either direction; a closing TLS alert or WebSocket frame does not count. */
     Duration idle() {
         return Duration.ofNanos(now() - lastPacketNanos);
     }

@@ -112,7 +112,7 @@ public final class Packets {
         };
     }
 
-    /** With its MQTT 5 properties, which the encoder omits for an older peer. */
+    /** Creates a PUBLISH with its MQTT 5 properties, which the encoder omits for an older peer. */
     public static MqttPublishMessage delivery(OutboundPublish publish, int packetId, boolean duplicate) {
         return publish(publish, packetId, duplicate, null);
     }
@@ -139,7 +139,7 @@ public final class Packets {
         return number(message, MqttProperties.TOPIC_ALIAS_MAXIMUM, 0);
     }
 
-    /** With Retain As Published and No Local, which a shared subscription or queue must not have (section 3.8.3.1). */
+    /** Creates a SUBSCRIBE with Retain As Published and No Local, which a shared subscription or queue must not have (section 3.8.3.1). */
     static MqttMessage subscribe(int packetId, String filter, int identifier, Qos qos, int retainHandling, boolean v5) {
         MqttQoS level = MqttQoS.valueOf(qos.value());
         MqttSubscriptionOption option = v5

@@ -21,13 +21,13 @@ public final class ServerVersions {
         @Nullable
         ProtocolVersion version;
 
-        /** Since when every attempt has succeeded with MQTT 3.1.1 only; null if the last one did not. */
+        /** The time since which every attempt has succeeded with MQTT 3.1.1 only; null if the last one did not. */
         @Nullable
         Long onlyV4SinceNanos;
 
         boolean ignoredV5;
 
-        /** Since when every CONNECT has gone without a CONNACK; null after an accepted one. */
+        /** The time since which no CONNECT has had a CONNACK; null after an accepted one. */
         @Nullable
         Long unansweredSinceNanos;
     }

@@ -26,14 +26,14 @@ public record Disconnect(
 
     /** The peer may be the broker or anything in front of it. */
     public enum Closer {
-        /** With a TCP FIN or a DISCONNECT. */
+        /** The peer closed it with a TCP FIN or a DISCONNECT. */
         PEER,
         PEER_WITH_RESET,
-        /** After a timeout or an error. */
+        /** This side closed it after a timeout or an error. */
         THIS_SIDE
     }
 
-    /** As seen by a user of a shared connection that had this many of the messages in flight. */
+    /** Returns the facts as seen by a user of a shared connection that had this many of the messages in flight. */
     public Disconnect withOwnPublishes(int own) {
         return new Disconnect(clientId, closer, code, lifetime, idle, own, publishes() - own, subscribing);
     }

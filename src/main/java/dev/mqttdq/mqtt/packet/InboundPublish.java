@@ -42,7 +42,7 @@ public record InboundPublish(
         return new BridgeMessage(topic, payload, qos, retain, arrivedAtMillis, properties);
     }
 
-    /** Of the topic and the payload, to recognize a repeat. */
+    /** Returns a checksum of the topic and the payload, to recognize a duplicate. */
     public long checksum() {
         CRC32C crc = new CRC32C();
         crc.update(payload);

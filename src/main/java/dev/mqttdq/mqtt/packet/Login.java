@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record Login(
         String username, Secret password, @Nullable String authMethod, Secret token) {
 
-    /** As configured, or as it stands in the files now; may wait for the disk. */
+    /** Returns the configured credentials, or the current content of their files. May block on the disk. */
     public static Login of(BrokerSettings broker) throws IOException {
         AccessSettings access = broker.access();
         return new Login(

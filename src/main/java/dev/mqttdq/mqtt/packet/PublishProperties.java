@@ -43,7 +43,7 @@ public final class PublishProperties {
         }
     }
 
-    /** As received, without the properties that apply only to this connection. */
+    /** Returns the received properties, without those that apply only to this connection. */
     public static MessageProperties decode(MqttProperties packed) {
         if (packed.isEmpty()) {
             return MessageProperties.NONE;

@@ -80,12 +80,12 @@ public final class ReasonCodes {
         return !OF_THE_BROKER.contains(code);
     }
 
-    /** As in {@code 135 (not authorized)}. */
+    /** Describes a code, as in {@code 135 (not authorized)}. */
     public static String describe(int code) {
         return code + " (" + V5.getOrDefault(code, "unknown reason code") + ")";
     }
 
-    /** As in {@code 5 (not authorized)}; for the return codes of a CONNACK before MQTT 5. */
+    /** Describes the return code of a CONNACK before MQTT 5, as in {@code 5 (not authorized)}. */
     public static String describeLegacy(int code) {
         return code + " (" + V3.getOrDefault(code, "unknown return code") + ")";
     }

@@ -57,7 +57,7 @@ final class SharedSession implements MessageListener {
     private final Executor thread;
     private final Runnable reconnect;
     private final ReceiveBudget budget;
-    /** With the acknowledgements that each still owes, in order. */
+    /** The subscribers, each with its outstanding acknowledgements in order. */
     private final Map<SharedSubscriber, Deque<Acknowledgement>> subscribers = new LinkedHashMap<>();
 
     private final Deque<List<InboundPublish>> held = new ArrayDeque<>();

@@ -25,7 +25,7 @@ import org.springframework.core.NestedExceptionUtils;
 /** Puts a failure into words for an operator. */
 public final class Causes {
 
-    /** For an HTTP response in place of TLS or MQTT. */
+    /** The description of an HTTP response in place of TLS or MQTT. */
     public static final String HTTP_RESPONSE =
             "received an HTTP response: a captive portal may be intercepting the connection;"
                     + " log in to the network, or check the port and transport";
@@ -41,7 +41,7 @@ public final class Causes {
 
     private Causes() {}
 
-    /** What is at the bottom of a failure: there the TLS library and the operating system say what is really wrong. */
+    /** Describes the root cause of a failure, in which the TLS library or the operating system names the real problem. */
     public static String deepest(Throwable failure) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
         String message = cause.getMessage();

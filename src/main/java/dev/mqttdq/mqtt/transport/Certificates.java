@@ -66,7 +66,7 @@ public final class Certificates implements RuntimeWarnings {
     }
 
     /**
-     * Of this site's own certificates. That of a common broker would be the same at all sites, and hide later dates.
+     * Returns the earliest expiry of this site's own certificates. That of a common broker would be the same at all sites, and hide later dates.
      */
     public Optional<Instant> earliest() {
         return expiries.stream()

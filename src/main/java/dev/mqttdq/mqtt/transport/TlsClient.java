@@ -42,7 +42,7 @@ public final class TlsClient {
     private final TlsMaterial material;
     /** What each server presented in its last handshake, and the CA that signed it. */
     private final Map<ServerAddress, List<CertificateExpiry>> presented = new ConcurrentHashMap<>();
-    /** By server and client ID. */
+    /** The session slots by server and client ID. */
     private final Map<String, Integer> slots = new ConcurrentHashMap<>();
 
     private final AtomicInteger lastSlot = new AtomicInteger();

@@ -105,7 +105,7 @@ public final class TlsClients {
                 .map(problem -> broker.key() + ": " + problem);
     }
 
-    /** As of the last connection attempt. Does not block. */
+    /** Returns the files that the last connection attempt skipped. Does not block. */
     Stream<String> skippedFiles(BrokerSettings broker) {
         return skipped.getOrDefault(Key.of(broker), List.of()).stream()
                 .map(file -> broker.key() + ".ssl.cacertdir: " + file);

@@ -18,7 +18,7 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
-/** What lies between the socket and MQTT where there is no straight way: a proxy, WebSocket. */
+/** Adds the handlers for a proxy and for WebSocket between the socket and MQTT. */
 public final class Tunnels {
 
     private static final int LARGEST_REFUSAL = 64 * 1024;
@@ -26,7 +26,7 @@ public final class Tunnels {
 
     private Tunnels() {}
 
-    /** Where a proxy is to lead. It is given the name as such, which it may be the only one to know. */
+    /** Returns the address that a proxy should connect to. It is given the name as such, which it may be the only one to know. */
     public static InetSocketAddress destination(ServerAddress broker) {
         return NetUtil.createByteArrayFromIpAddressString(broker.host()) == null
                 ? InetSocketAddress.createUnresolved(broker.host(), broker.port())

@@ -28,7 +28,7 @@ public final class Consumer {
 
     private final String clientId;
 
-    /** By offset, in the order of sending. */
+    /** The unacknowledged messages by offset, in the order of sending. */
     private final Map<Long, Sent> unanswered = new LinkedHashMap<>();
 
     /** Messages whose acknowledgement has timed out. They were redelivered to others, but count against its window until it responds. */
@@ -105,7 +105,7 @@ public final class Consumer {
         return sent != null && sent.attempt() == attempt && unanswered.remove(offset, sent);
     }
 
-    /** Its oldest message in flight; null if there is none. */
+    /** Returns the consumer's oldest message in flight; null if there is none. */
     Map.@Nullable Entry<Long, Sent> oldest() {
         return unanswered.isEmpty() ? null : unanswered.entrySet().iterator().next();
     }

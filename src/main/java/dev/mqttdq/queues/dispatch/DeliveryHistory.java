@@ -44,17 +44,17 @@ final class DeliveryHistory {
             excluded = Set.copyOf(excluded);
         }
 
-        /** For a message that any consumer may get: it is new, its consumer disconnected, or its delay has passed. */
+        /** Creates the entry of a message that any consumer may get: it is new, its consumer disconnected, or its delay has passed. */
         static Entry dueToAnyone(long offset, int attempts, Failures failures) {
             return new Entry(offset, attempts, failures, Set.of(), 0);
         }
 
-        /** After one more failed attempt. */
+        /** Returns the entry after one more failed attempt. */
         Entry failed(int attempt, Failures now) {
             return new Entry(offset, attempt, now, excluded, until);
         }
 
-        /** With one more excluded consumer. Detached ones are dropped. */
+        /** Returns the entry with one more excluded consumer. Detached ones are dropped. */
         Entry notFor(Consumer another, Set<Consumer> attached, long until) {
             Set<Consumer> all = new HashSet<>(excluded);
             all.retainAll(attached);
@@ -62,7 +62,7 @@ final class DeliveryHistory {
             return new Entry(offset, attempts, failures, all, until);
         }
 
-        /** For any consumer, but only after a delay. */
+        /** Returns the entry for any consumer, but only after a delay. */
         Entry heldUntil(long due) {
             return new Entry(offset, attempts, failures, Set.of(), due);
         }

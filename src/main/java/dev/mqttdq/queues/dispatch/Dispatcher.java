@@ -123,7 +123,7 @@ public final class Dispatcher {
         roomMayBe(consumer);
     }
 
-    /** Its messages in flight are redelivered to others. */
+    /** Removes a consumer, whose messages in flight are redelivered to others. */
     public void detach(Consumer consumer) {
         if (!consumers.remove(consumer)) {
             return;

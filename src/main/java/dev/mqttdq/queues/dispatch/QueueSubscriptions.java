@@ -39,7 +39,7 @@ public interface QueueSubscriptions {
             return false;
         }
 
-        /** Its limits, for relaying from peers; null if it receives only this instance's messages. */
+        /** Returns the consumer's limits, for relaying from peers; null if it receives only this instance's messages. */
         default @Nullable Capacity capacity() {
             return null;
         }

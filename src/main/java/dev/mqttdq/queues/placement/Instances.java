@@ -84,9 +84,9 @@ public interface Instances {
 
     /** Where a queue stores dead letters from another instance. */
     enum Destination {
-        /** As new messages, because it is the sender's {@code dead_letter_queue}. */
+        /** It stores them as new messages, because it is the sender's {@code dead_letter_queue}. */
         BACKLOG,
-        /** As its own dead letters, because the sender is its former owner. */
+        /** It stores them as its own dead letters, because the sender is its former owner. */
         DEAD_LETTERS
     }
 

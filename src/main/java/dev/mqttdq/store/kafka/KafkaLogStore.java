@@ -147,7 +147,7 @@ final class KafkaLogStore implements LogStore {
         }
     }
 
-    /** Its name is random, because an earlier such topic of this unit may have been adopted or be in the trash. */
+    /** The topic's name is random, because an earlier such topic of this unit may have been adopted or be in the trash. */
     private String createSideTopic(LogId root, String kind) {
         String topic = units.get(root).id() + "." + kind + "-"
                 + UUID.randomUUID().toString().substring(0, 8);

@@ -37,7 +37,7 @@ final class DispatchedMessages {
     /** The offsets of all undispatched messages before {@link #nextOffset}. */
     private final OffsetSet behind = new OffsetSet();
 
-    /** Not due until they are recalled. */
+    /** The deferred messages, which are not due until they are recalled. */
     private final OffsetSet deferred = new OffsetSet();
 
     private long deferredCount;

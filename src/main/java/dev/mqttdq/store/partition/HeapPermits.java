@@ -25,7 +25,7 @@ final class HeapPermits {
     private final LongSupplier nanoTime;
     private final List<Permit> held = new ArrayList<>();
 
-    /** In the order of arrival; at most one per store thread. */
+    /** The waiting permits in the order of arrival; at most one per store thread. */
     private final List<Permit> waiting = new ArrayList<>();
 
     static final class Permit {

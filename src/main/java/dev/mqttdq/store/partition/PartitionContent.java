@@ -432,7 +432,7 @@ final class PartitionContent {
         }
     }
 
-    /** As of the last {@link #updateOldestArrival}; 0 if there was no message. */
+    /** Returns the arrival as of the last {@link #updateOldestArrival}; 0 if there was no message. */
     long oldestArrivalMillis() {
         return oldestArrivalMillis;
     }

@@ -65,7 +65,7 @@ final class PartitionWorker {
         return opened;
     }
 
-    /** As of the last completed step. */
+    /** Returns the state as of the last completed step. */
     PartitionSnapshot snapshot() {
         return snapshot;
     }

@@ -17,7 +17,7 @@ final class PendingReads {
     private record Fetch(long offset, Consumer<List<StoredMessage>> listener) {}
 
     private final PartitionContext context;
-    /** At most one for each dispatched message. */
+    /** The pending fetches; at most one for each dispatched message. */
     private final Deque<Fetch> fetches = new ArrayDeque<>();
 
     private @Nullable Poll poll;

@@ -19,7 +19,7 @@ final class StoreThreads implements StoreExecutor {
 
     private static final long KEEP_ALIVE_SECONDS = 5;
 
-    /** Its queue holds each partition at most once. */
+    /** The pool's queue holds each partition at most once. */
     private final ThreadPoolExecutor pool = pool(THREADS);
 
     private final ScheduledThreadPoolExecutor timers = new ScheduledThreadPoolExecutor(1, StoreThreads::thread);

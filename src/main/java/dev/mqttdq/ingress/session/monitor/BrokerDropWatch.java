@@ -70,7 +70,7 @@ public final class BrokerDropWatch {
     /** Whether this connection has removed the counters from the session. */
     private boolean unsubscribed;
 
-    /** That of the source session; null unless it is subscribed. */
+    /** The connection of the source session; null unless it is subscribed. */
     private @Nullable SubscribingConnection connection;
 
     private @Nullable DropCounterConnection emqxReader;

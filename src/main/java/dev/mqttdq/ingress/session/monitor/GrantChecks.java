@@ -175,7 +175,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                 "Check the broker's log, and raise its queue limit per client" + EMQX_CAVEAT);
     }
 
-    /** Not degrading, because a broker with an unlimited queue looks the same and loses nothing. */
+    /** The warning does not degrade the status, because a broker with an unlimited queue looks the same and loses nothing. */
     public void windowSaturated(int ceiling) {
         if (!monitor.isActive(Kind.BROKER_BACKLOG)) {
             monitor.warn(

@@ -20,7 +20,7 @@ public final class SourceMonitor {
     private static final Logger log = LoggerFactory.getLogger(SourceMonitor.class);
     private static final long EVENT_VISIBLE = Duration.ofMinutes(5).toNanos();
 
-    /** In order of severity. An event expires; any other warning stays until it is cleared. */
+    /** The kinds of warning, in order of severity. An event expires; any other warning stays until it is cleared. */
     public enum Kind implements Labelled {
         CLIENT_ID_CONFLICT(false),
         CREDENTIALS_REFUSED(false),
@@ -104,7 +104,7 @@ public final class SourceMonitor {
         echoes++;
     }
 
-    /** Only logs, because a broker that rewrites topics looks the same. */
+    /** This is only logged, because a broker that rewrites topics looks the same. */
     public synchronized void echoOnOtherTopic(String topic) {
         echoWarnings.warn(suppressed -> log.warn(
                 "{}: a message for {} was skipped as an echo although this site published it on another topic."
@@ -146,7 +146,7 @@ public final class SourceMonitor {
         show(kind, false, message, advice);
     }
 
-    /** Not logged, because it is the normal state with most brokers. */
+    /** This is not logged, because it is the normal state with most brokers. */
     void lossUnobservable(String message, String advice) {
         show(Kind.LOSS_UNOBSERVABLE, false, message, advice);
     }

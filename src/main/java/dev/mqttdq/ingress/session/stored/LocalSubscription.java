@@ -90,7 +90,7 @@ public record LocalSubscription(
         return new LocalSubscription(name, listener, wanted, "", null);
     }
 
-    /** For one of several bridges that subscribe with an exact client ID: each needs a session key of its own. */
+    /** Adapts the subscription for one of several bridges with an exact client ID, each of which needs its own session key. */
     public LocalSubscription sharingClientId(SessionStore sessions) {
         if (sessions.clientIds(bridge, source.server()).contains(targetClientId)) {
             return this;

@@ -67,7 +67,7 @@ public final class SessionOwners {
         return active == null ? null : active.nameChange();
     }
 
-    /** What the operator has said about a session; null if it is this node's own. */
+    /** Returns the operator's decision about a session; null if it is this node's own. */
     public @Nullable Answer answer(String key) {
         NameChange change = change();
         if (change == null || owners.get(key) == null) {

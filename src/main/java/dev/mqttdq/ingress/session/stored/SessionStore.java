@@ -54,7 +54,7 @@ public final class SessionStore {
     /** The protocol version of each session whose last connection did not use MQTT 5. */
     private final StoredProperties legacyProtocols;
 
-    /** By the key and server of each remote that allows only one connection: the session that this connection belongs to. */
+    /** The session that owns the only connection of a remote that allows just one, by the remote's key and server. */
     private final StoredProperties exclusive;
 
     private volatile BooleanSupplier mayUnsubscribe = () -> true;

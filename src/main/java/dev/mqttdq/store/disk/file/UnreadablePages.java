@@ -23,7 +23,7 @@ public final class UnreadablePages {
 
     private static final Logger LOG = LoggerFactory.getLogger(UnreadablePages.class);
 
-    /** With a partition's back-off, these take more than a second. */
+    /** With a partition's back-off, this many attempts take more than a second. */
     public static final int ATTEMPTS = 5;
 
     private static final int ATTEMPTS_PER_PAGE = 3;

@@ -56,7 +56,7 @@ public final class JournalContent {
         damaged = true;
     }
 
-    /** By offset, including stale ones that are also in a segment or settled. */
+    /** Returns the records by offset, including stale ones that are also in a segment or settled. */
     public NavigableMap<Long, StoredRecord> records() {
         return records;
     }

@@ -51,7 +51,7 @@ public final class JournalFile {
     private final JournalPages pages = new JournalPages();
     private final List<Member> members = new ArrayList<>();
 
-    /** Its lock is taken before the monitor. Members keep writing during an fsync, and share the next one. */
+    /** The lock of the group commit is taken before the monitor. Members keep writing during an fsync, and share the next one. */
     private final GroupCommit commits;
 
     /** Null before the first write, and after a failure. */
@@ -185,17 +185,17 @@ public final class JournalFile {
             return checkpointsFrom != UNPINNED;
         }
 
-        /** Its batches are in a segment, or durably settled. */
+        /** The member's batches are in a segment, or durably settled. */
         void releaseBatches() {
             change(() -> batchesFrom = UNPINNED);
         }
 
-        /** Its checkpoints are in another file. */
+        /** The member's checkpoints are in another file. */
         void releaseCheckpoints() {
             change(() -> checkpointsFrom = UNPINNED);
         }
 
-        /** Its last write was a checkpoint that includes all earlier ones. */
+        /** The member's last write was a checkpoint that includes all earlier ones. */
         void releaseEarlierCheckpoints() {
             change(() -> checkpointsFrom = lastWriteFrom);
         }
@@ -211,7 +211,7 @@ public final class JournalFile {
             return Math.min(batchesFrom, checkpointsFrom);
         }
 
-        /** Its share of the file. */
+        /** Returns the member's share of the file. */
         long fileBytes() {
             synchronized (JournalFile.this) {
                 return allocatedBytes / members.size();

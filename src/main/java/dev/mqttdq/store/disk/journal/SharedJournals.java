@@ -33,10 +33,10 @@ public final class SharedJournals {
     private final JournalFile.Linger linger;
     private final InstantSource clock;
 
-    /** By bridge directory. Each has its own lock, so that a hung volume blocks no other. */
+    /** The journals by bridge directory. Each has its own lock, so that a hung volume blocks no other. */
     private final Map<Path, Slot> slots = new ConcurrentHashMap<>();
 
-    /** By partition, so that the attempts of several do not add up and cut the back-off short. */
+    /** Failed reads are counted by partition, so that the attempts of several do not add up and cut the back-off short. */
     private final Map<Path, UnreadablePages> failedReads = new ConcurrentHashMap<>();
 
     private static final class Slot {

@@ -298,7 +298,7 @@ final class PartitionRecovery {
         return saved;
     }
 
-    /** For records that were never acknowledged, or whose segment was deleted on a full disk before their checkpoint was written. */
+    /** Skips records that were never acknowledged, or whose segment was deleted on a full disk before their checkpoint was written. */
     private void passOver(long from, long to) {
         long passed = settled.add(from, to);
         if (passed > 0) {

@@ -59,7 +59,7 @@ public final class Segment {
     private @Nullable MVStore store;
     private @Nullable MVMap<Long, Block> blocks;
 
-    /** Its records, while it has no file yet. */
+    /** The segment's records, while it has no file yet. */
     private @Nullable Block journalOnly;
 
     /** Replaces the index of a damaged file. */
@@ -194,7 +194,7 @@ public final class Segment {
         return fileBytes;
     }
 
-    /** Its unsettled records, as last counted. */
+    /** Returns the segment's unsettled records, as last counted. */
     Totals left() {
         return left;
     }

@@ -36,7 +36,7 @@ public final class Segments {
     private final PartitionDirectory directory;
     private final SettledOffsets settled;
     private final PartitionJournal journal;
-    /** By the first offset that each may hold. */
+    /** The segments by the first offset that each may hold. */
     private final TreeMap<Long, Segment> segments = new TreeMap<>();
 
     private final Deque<Segment> readers = new ArrayDeque<>();
@@ -452,7 +452,7 @@ public final class Segments {
         }
     }
 
-    /** Also deletes the active segment and the journal. Every record must be settled in the settled store. */
+    /** Deletes all segments, including the active one, and the journal. Every record must be settled in the settled store. */
     public void deleteAll() {
         deleteConsumed(0);
         if (journalOnly != null) {

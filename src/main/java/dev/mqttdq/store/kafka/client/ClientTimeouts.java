@@ -8,7 +8,7 @@ record ClientTimeouts(
         int request, int delivery, int transaction, int admin, int maxConnectionSetup, int maxRetryBackoff) {
     /** Short, so that a dead node delays work by seconds. */
     private static final int REQUEST = 3_000;
-    /** Longer than a leader election with Kafka's default settings. */
+    /** This timeout exceeds a leader election with Kafka's default settings. */
     private static final int DELIVERY = 20_000;
 
     private static final int ADMIN = 10_000;

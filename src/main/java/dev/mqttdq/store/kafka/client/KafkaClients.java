@@ -48,7 +48,7 @@ public final class KafkaClients {
         return plugins.call(() -> Admin.create(properties(Map.of("default.api.timeout.ms", timeouts.admin()))));
     }
 
-    /** Its {@code initTransactions} fences all earlier producers of the same name. */
+    /** The producer's {@code initTransactions} fences all earlier producers of the same name. */
     public KafkaProducer<byte[], byte[]> transactionalProducer(String name) {
         return producer(Map.of(
                 "transactional.id",

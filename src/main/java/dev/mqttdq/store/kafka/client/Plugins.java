@@ -21,7 +21,7 @@ public final class Plugins {
                 : new URLClassLoader("kafka-plugins", PluginDirectory.jars(directory), ofKafka);
     }
 
-    /** For creating a client, whose threads inherit the class loader. */
+    /** Runs an action that creates a client, whose threads inherit the class loader. */
     <T> T call(Supplier<T> action) {
         Thread thread = Thread.currentThread();
         ClassLoader before = thread.getContextClassLoader();
@@ -33,7 +33,7 @@ public final class Plugins {
         }
     }
 
-    /** For using a consumer, which logs in on its caller's thread. */
+    /** Runs an action that uses a consumer, which logs in on its caller's thread. */
     public void run(Runnable action) {
         call(() -> {
             action.run();

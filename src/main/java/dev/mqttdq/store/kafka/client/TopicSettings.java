@@ -63,7 +63,7 @@ final class TopicSettings {
         return CLUSTER_DEFAULT.equals(overrides.get(key));
     }
 
-    /** For a cluster that refuses nothing. */
+    /** Returns the settings for a cluster that refuses nothing. */
     Map<String, String> preferred(Kind kind) {
         return accepted(kind, any -> true);
     }
@@ -83,7 +83,7 @@ final class TopicSettings {
         return accepted;
     }
 
-    /** In the order in which they are tried. Some policies demand the first; a repeated key is a second choice. */
+    /** Returns the optional settings in the order in which they are tried. Some policies demand the first; a repeated key is a second choice. */
     private List<Map.Entry<String, String>> optional(Kind kind) {
         List<Map.Entry<String, String>> all = new ArrayList<>();
         all.add(Map.entry(MIN_IN_SYNC, String.valueOf(minimums.get(MIN_IN_SYNC))));

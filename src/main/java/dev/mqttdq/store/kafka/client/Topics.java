@@ -101,7 +101,7 @@ public final class Topics implements AutoCloseable {
         verify(catalog.topic());
     }
 
-    /** Also completes an interrupted creation. */
+    /** Creates a log's topic, or completes an interrupted creation. */
     public void createLog(String topic, int partitions) {
         create(topic, partitions, Kind.LOG);
     }

@@ -25,7 +25,7 @@ public record Entry(Type type, byte[] body, long from, long to) {
     private static final int PIECE_BYTES = 512 << 10;
     private static final int FIRST = 1;
     private static final int LAST = 2;
-    /** About the size of a record batch header and a transaction marker. */
+    /** This is about the size of a record batch header and a transaction marker. */
     private static final int OVERHEAD_BYTES = 150;
 
     public enum Type {

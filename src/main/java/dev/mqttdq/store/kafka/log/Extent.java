@@ -7,12 +7,12 @@ final class Extent {
     static final int TARGET_BYTES = 256 << 10;
     static final int ENCODED_BYTES = 9 * Long.BYTES + 1;
 
-    /** Its messages have the offsets {@code [first, end)}. */
+    /** The extent's messages have the offsets {@code [first, end)}. */
     final long first;
 
     long end;
 
-    /** Its entries have the Kafka offsets {@code [from, to)}. */
+    /** The extent's entries have the Kafka offsets {@code [from, to)}. */
     final long from;
 
     long to;

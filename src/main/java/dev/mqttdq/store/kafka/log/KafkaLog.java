@@ -140,7 +140,7 @@ public final class KafkaLog implements PartitionLog {
         return write.applied();
     }
 
-    /** In the order of the log. After a failure the index may lack a stored entry, so only reopening can continue. */
+    /** Applies the committed entries in the order of the log. After a failure the index may lack a stored entry, so only reopening can continue. */
     private void applyCommitted() {
         while (!inFlight.isEmpty() && inFlight.element().committed().isDone()) {
             Write write = inFlight.remove();

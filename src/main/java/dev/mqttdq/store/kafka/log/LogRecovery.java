@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Rebuilds a log's index from its last checkpoint and the entries after it. */
 final class LogRecovery {
-    /** In Kafka offsets. */
+    /** The first step of the search, in Kafka offsets. */
     private static final long FIRST_STEP = 8;
 
     private static final long STEP_BYTES = 1 << 20;

@@ -91,7 +91,7 @@ public final class KafkaOwnership implements Ownership {
         return group.owns(slot) ? self : members.owner(slot);
     }
 
-    /** By slot. */
+    /** Returns the owners by slot. */
     public List<Optional<Member>> owners() {
         return IntStream.range(0, units.table().slotCount())
                 .mapToObj(slot -> Optional.ofNullable(owner(slot)))

@@ -97,7 +97,7 @@ public final class SlotGroup implements ConsumerRebalanceListener, AutoCloseable
                         || (writer.isClaiming() && claimFailures.containsKey(writer.slot())));
     }
 
-    /** Of the slot with the most, among those that do not work now. */
+    /** Returns the failed claims of the slot that has the most, among those that do not work now. */
     public FailedClaims failedClaims() {
         return assigned.values().stream()
                 .filter(writer -> !owns(writer.slot()) && writer.lasted().compareTo(SUCCESSFUL_CLAIM) < 0)
