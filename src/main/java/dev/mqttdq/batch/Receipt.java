@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record Receipt(
         @JsonProperty("mqtt_dq_receipt") int version,
         @Nullable String receiver,
-        List<Entry> streams) {
+        List<StreamReport> streams) {
 
     public static final int VERSION = 1;
 
@@ -36,7 +36,7 @@ public record Receipt(
         streams = List.copyOf(Objects.requireNonNull(streams, "streams is missing"));
     }
 
-    public Receipt(List<Entry> streams) {
+    public Receipt(List<StreamReport> streams) {
         this(VERSION, null, streams);
     }
 
@@ -47,17 +47,17 @@ public record Receipt(
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     @JsonPropertyOrder({"id", "stored", "gap", "refused"})
-    public record Entry(
+    public record StreamReport(
             String id,
             @Nullable PositionRange stored,
             @Nullable Long gap,
             @Nullable Refusal refused) {
 
-        public Entry {
+        public StreamReport {
             Objects.requireNonNull(id, "id is missing");
         }
 
-        public Entry(String id, @Nullable PositionRange stored, @Nullable Long gap) {
+        public StreamReport(String id, @Nullable PositionRange stored, @Nullable Long gap) {
             this(id, stored, gap, null);
         }
     }

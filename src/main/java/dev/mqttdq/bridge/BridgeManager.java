@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * Runs the configured bridges. A change rebuilds only those whose settings differ; the others keep their connections and counters.
  *
  * <p>A rebuild loses nothing: the broker session holds new messages meanwhile, and the backlog stays on disk. A disabled bridge is
- * purged. A removed one leaves an orphaned queue, which it takes back if it is added again.
+ * purged. A removed one leaves an orphaned queue, which it takes back if it is added again. Changes run on the thread {@code bridge-manager}.
  */
 final class BridgeManager extends LifecycleManager<ManagedBridge> implements BridgeOperations {
 

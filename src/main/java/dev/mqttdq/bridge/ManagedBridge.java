@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A configured bridge, running or not. Its queue is opened if it is enabled, and purged otherwise. Its counters and pause flag survive
- * rebuilds.
+ * rebuilds. Belongs to the thread {@code bridge-manager}; any thread may read its state.
  */
 final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
 

@@ -56,7 +56,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
     private final ConnectorHealth health;
     private final ConnectionDemand demand;
     private final SessionResumption resumption;
-    private final SupervisedConnection session;
+    private final SupervisedConnection supervisor;
 
     private BridgeSettings settings;
     private ConnectorState state = ConnectorState.STOPPED;
@@ -87,7 +87,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         sender = settings.batch().isEnabled() ? new BatchSender(parts, settings) : new MessageSender(parts, settings);
 
         resumption = new SessionResumption(settings, network.random());
-        session = SupervisedConnection.publishing(
+        supervisor = SupervisedConnection.publishing(
                         context.connections(),
                         loop,
                         ioThread,
@@ -97,7 +97,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
                 .carrying(sender)
                 .guardedBy(context.runtime().lease())
                 .reconnectingThrough(this::reconnectIfPublishing);
-        health = new ConnectorHealth(index, session, sender);
+        health = new ConnectorHealth(index, supervisor, sender);
         snapshot = takeSnapshot();
     }
 
@@ -128,7 +128,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
 
     void start() {
         enter(ConnectorState.CONNECTING);
-        settings.remote().unresolvedVariable().ifPresentOrElse(this::reportUnsetVariable, session::start);
+        settings.remote().unresolvedVariable().ifPresentOrElse(this::reportUnsetVariable, supervisor::start);
         tick();
     }
 
@@ -175,7 +175,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
 
     void stop() {
         enter(ConnectorState.STOPPED);
-        session.stop();
+        supervisor.stop();
         connection = null;
         sender.close();
     }
@@ -184,7 +184,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
     void rotateCredentials(Runnable whenConnected) {
         afterRotation = whenConnected;
         if (state.canRotate()) {
-            reconnectWhenIdle(session::reconnect);
+            reconnectWhenIdle(supervisor::reconnect);
         }
     }
 
@@ -216,8 +216,8 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
 
     private void replaceConnection() {
         connection = null;
-        session.stop();
-        session.start();
+        supervisor.stop();
+        supervisor.start();
     }
 
     @Override
@@ -225,7 +225,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         if (sender.hasExpiredInflight()) {
             abandonSession("an interrupted message has expired");
         }
-        SessionResumption.Action action = resumption.connected(session.server(), connack);
+        SessionResumption.Action action = resumption.connected(supervisor.server(), connack);
         boolean resuming = action == SessionResumption.Action.RESUME;
         if (!resuming) {
             abandonSession("the remote no longer has it, or has other limits");
@@ -235,7 +235,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
             return;
         }
         this.connection = connection;
-        sender.connected(connack, health.connected(session.server().toString()));
+        sender.connected(connack, health.connected(supervisor.server().toString()));
 
         demand.connected();
         if (state == ConnectorState.CONNECTING) {
@@ -255,12 +255,12 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
     @Override
     public void remoteResponded() {
         resumption.acknowledged();
-        session.progressed();
+        supervisor.progressed();
     }
 
     @Override
     public boolean canAffordHangUp() {
-        return session.canAffordHangUp();
+        return supervisor.canAffordHangUp();
     }
 
     @Override
@@ -270,7 +270,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
             connectFailed(reason);
         } else {
             connection = null;
-            sender.disconnected(reason, session.action());
+            sender.disconnected(reason, supervisor.action());
             sender.sampleHangUps();
             logDiagnosis();
         }
@@ -372,7 +372,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         sender.sampleHangUps();
         RemoteException timeout = sender.checkAckTimeout(connection);
         if (timeout != null) {
-            session.renew(timeout);
+            supervisor.renew(timeout);
         } else {
             sender.sampleProgress(paused, health.problem() == null);
         }

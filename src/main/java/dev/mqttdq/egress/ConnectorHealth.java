@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class ConnectorHealth {
 
     private final int index;
-    private final SupervisedConnection session;
+    private final SupervisedConnection supervisor;
     private final Sender<?> sender;
     private @Nullable DeliveryProblem connectionProblem =
             new DeliveryProblem(Cause.NOT_CONNECTED_YET, "not connected yet");
@@ -20,9 +20,9 @@ final class ConnectorHealth {
     /** Between the shared connection and its own, which is neither an outage nor a reconnect. */
     private boolean moving;
 
-    ConnectorHealth(int index, SupervisedConnection session, Sender<?> sender) {
+    ConnectorHealth(int index, SupervisedConnection supervisor, Sender<?> sender) {
         this.index = index;
-        this.session = session;
+        this.supervisor = supervisor;
         this.sender = sender;
     }
 
@@ -52,21 +52,21 @@ final class ConnectorHealth {
         } else if (reason.isUntrustedCertificate()) {
             cause = Cause.CERTIFICATE_UNTRUSTED;
         }
-        connectionProblem = new DeliveryProblem(cause, session.describe(reason));
+        connectionProblem = new DeliveryProblem(cause, supervisor.describe(reason));
         moving = false;
     }
 
     /** Explains repeated disconnects; null if there is no explanation. */
     @Nullable
     DeliveryProblem diagnosis() {
-        String conflict = session.clientIdConflict();
+        String conflict = supervisor.clientIdConflict();
         return conflict != null ? new DeliveryProblem(Cause.CLIENT_ID_CONFLICT, conflict) : sender.closeProblem();
     }
 
     @Nullable
     DeliveryProblem problem() {
         DeliveryProblem problem = cause();
-        String wait = session.budgetWait();
+        String wait = supervisor.budgetWait();
         return problem == null || wait == null
                 ? problem
                 : new DeliveryProblem(problem.cause(), problem.text() + "; " + wait);

@@ -126,7 +126,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
     private void clear(String topic, CompletableFuture<?> result, Runnable next) {
         // The connection is a dedicated one, which has both roles.
         if (!(connection instanceof PublishingConnection publisher)) {
-            result.completeExceptionally(new IOException("not connected to " + broker.called()));
+            result.completeExceptionally(new IOException("not connected to " + broker.displayName()));
             return;
         }
         publisher.publish(
@@ -158,10 +158,10 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         store.load().forEach(table::restore);
         savedChanges = table.changes();
         if (broker.address() == null) {
-            problem = "the server of " + broker.called() + " is " + broker.server() + ", and that variable is not set";
+            problem = "the server of " + broker.displayName() + " is " + broker.server() + ", and that variable is not set";
             return;
         }
-        problem = "connecting to " + broker.called();
+        problem = "connecting to " + broker.displayName();
         RenewedFiles.watch(broker, runtime, session::reconnect);
         session.start();
         savePeriodically();
@@ -217,7 +217,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
     @Override
     public void disconnected(RemoteException reason) {
         connection = null;
-        problem = "not connected to " + broker.called() + ": " + reason.getMessage();
+        problem = "not connected to " + broker.displayName() + ": " + reason.getMessage();
     }
 
     @Override

@@ -68,7 +68,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private final EventLoop loop;
     private final Waiter waiter;
     private final ParallelTasks parallel;
-    private final SessionCleanup ends;
+    private final SessionCleanup sessionCleanup;
     private final Handovers<M> handovers;
     private final AtomicBoolean reconcileRequested = new AtomicBoolean();
     private final Times times;
@@ -118,7 +118,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         loop = network.platform().dedicatedLoop(kind.label() + "-manager", nanoTime);
         waiter = network.platform().waiter();
         parallel = network.platform().parallel(kind.label() + "-stop");
-        ends = new SessionCleanup(sessions, new ClientRuntime(loop, network, wallClock));
+        sessionCleanup = new SessionCleanup(sessions, new ClientRuntime(loop, network, wallClock));
         handovers = new Handovers<>(ownership, this::handOver, this::isEnding);
         sessions.unsubscribeOnlyIf(this::isAgreed);
         sessions.followNodeName(configurations);
@@ -331,11 +331,11 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         boolean tidied = current && tidy();
         // With shared storage, a late write could overwrite that of a new owner.
         tidied &= ownership.isShared() || sessions.retrySave();
-        ends.remember(followed.brokers());
+        sessionCleanup.remember(followed.brokers());
         if (current && configurations.isComplete() && isAgreed()) {
             tidied &= endUnusedSessions(knownSessions);
         } else {
-            ends.stop();
+            sessionCleanup.stop();
             stopDraining();
         }
         end(all.values().stream().filter(Managed::mustStop).toList());
@@ -343,7 +343,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
                 all.values().stream().filter(one -> !one.isReconciled()).toList();
         waiter.awaitAll(pending.stream().map(this::open).toList(), OPEN_TIMEOUT);
         pending.forEach(this::startIfOpen);
-        reportBegun();
+        logStarted();
         boolean complete =
                 tidied && !ownership.isShared() && all.values().stream().allMatch(Managed::isReconciled);
         reconcileIn(complete ? interval() : times.retry());
@@ -352,15 +352,15 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     /** Returns false while one is still being drained. */
     private boolean endUnusedSessions(Set<String> known) {
         List<String> needed = new ArrayList<>(clientIds());
-        List<BrokerSettings> withUnused = ends.remember(followed.brokers()).stream()
+        List<BrokerSettings> withUnused = sessionCleanup.remember(followed.brokers()).stream()
                 .filter(broker -> !sessions.others(needed, broker.server()).isEmpty())
                 .toList();
         List<String> unfinished = drainUnusedSessions(withUnused);
         needed.addAll(unfinished);
         if (ownership.isCoordinator()) {
-            ends.endAllBut(needed, known, followed.brokers());
+            sessionCleanup.endAllBut(needed, known, followed.brokers());
         } else {
-            ends.stop();
+            sessionCleanup.stop();
         }
         return unfinished.isEmpty();
     }
@@ -398,7 +398,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             } else {
                 opening.whenComplete((open, failure) -> execute(() -> {
                     startIfOpen(one);
-                    reportBegun();
+                    logStarted();
                 }));
             }
             return opening;
@@ -423,7 +423,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     }
 
     /** Logs one line for any number of units. */
-    private void reportBegun() {
+    private void logStarted() {
         if (!started.isEmpty()) {
             String names =
                     started.stream().limit(MAX_LOGGED_NAMES).map(M::toString).collect(Collectors.joining(", "));
@@ -498,7 +498,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         if (running) {
             running = false;
             quiesceAll(() -> {
-                ends.stop();
+                sessionCleanup.stop();
                 stopDraining();
                 end(all.values());
             });

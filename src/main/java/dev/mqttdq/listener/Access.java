@@ -25,7 +25,7 @@ final class Access {
 
     private final Listener settings;
     private final Secret ofInstances;
-    private final List<Entry> rules;
+    private final List<CompiledRule> rules;
 
     /**
      * @param ofInstances the password of peers, which may consume and publish because they apply the rules to their own clients
@@ -34,7 +34,7 @@ final class Access {
         this.settings = settings;
         this.ofInstances = new Secret("{noop}" + ofInstances.value());
         rules = settings.rules().stream()
-                .map(rule -> new Entry(
+                .map(rule -> new CompiledRule(
                         rule,
                         rule.topics().stream()
                                 .filter(topic -> !ClientPlaceholders.occurIn(topic))
@@ -47,7 +47,7 @@ final class Access {
     }
 
     /** @param templates the topics with placeholders */
-    private record Entry(Rule rule, List<FilterLevels> topics, List<String> templates) {
+    private record CompiledRule(Rule rule, List<FilterLevels> topics, List<String> templates) {
 
         boolean concerns(ClientName client, boolean publish, FilterLevels asked) {
             return rule.publish() == publish
@@ -155,7 +155,7 @@ final class Access {
 
     private @Nullable Rule firstMatch(ClientName client, boolean publish, String filter) {
         FilterLevels asked = new FilterLevels(filter);
-        for (Entry entry : rules) {
+        for (CompiledRule entry : rules) {
             if (entry.concerns(client, publish, asked)) {
                 return entry.rule;
             }

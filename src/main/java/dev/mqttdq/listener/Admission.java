@@ -22,7 +22,7 @@ import java.util.function.IntSupplier;
  * Limits the number of connections: in total, unauthenticated, and anonymous. Unauthenticated connections cannot lock
  * others out: at their limit, the oldest one from the busiest address is evicted.
  *
- * <p>A login that needs a TLS handshake or a password hash waits until few such tasks are queued. A turn is not held,
+ * <p>A login that needs a TLS handshake or a password hash waits until few such tasks are queued. A permit is not held,
  * so a slow client delays nobody. The newest connection goes first, because the oldest is the most likely to time out
  * halfway and waste the work. Confined to the listener's thread.
  */
@@ -44,7 +44,7 @@ final class Admission {
     private final IntSupplier passwordBacklog;
     private final PendingConnections active = new PendingConnections();
     private final PendingConnections waiting = new PendingConnections();
-    private final Map<Channel, Runnable> turns = new HashMap<>();
+    private final Map<Channel, Runnable> waitingLogins = new HashMap<>();
     private final ChannelGroup all = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final ChannelGroup anonymous = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
@@ -80,7 +80,7 @@ final class Admission {
             }
             evictFrom(larger);
         }
-        add(channel, active, limits.strangers());
+        add(channel, active, limits.unauthenticated());
         all.add(channel);
         return true;
     }
@@ -100,17 +100,17 @@ final class Admission {
     }
 
     /** Starts the expensive part of a login now or later, but not after the connection has closed. */
-    void awaitTurn(Channel channel, Runnable login) {
-        if (waiting.size() == 0 && freeTurns() > 0) {
+    void awaitPermit(Channel channel, Runnable login) {
+        if (waiting.size() == 0 && freePermits() > 0) {
             login.run();
         } else if (active.remove(channel)) {
-            add(channel, waiting, WAITING_PER_ACTIVE * limits.strangers());
-            turns.put(channel, login);
+            add(channel, waiting, WAITING_PER_ACTIVE * limits.unauthenticated());
+            waitingLogins.put(channel, login);
             schedulePoll(channel.eventLoop());
         }
     }
 
-    private int freeTurns() {
+    private int freePermits() {
         return MAX_BACKLOG - handshakes.getQueue().size() - passwordBacklog.getAsInt();
     }
 
@@ -125,13 +125,13 @@ final class Admission {
         polling = false;
         schedulePoll(loop);
         skippedPolls++;
-        for (int free = freeTurns(); waiting.size() > 0 && (free > 0 || skippedPolls > MAX_SKIPPED_POLLS); free--) {
+        for (int free = freePermits(); waiting.size() > 0 && (free > 0 || skippedPolls > MAX_SKIPPED_POLLS); free--) {
             skippedPolls = 0;
             Channel next = waiting.newestOfQuietestNetwork();
-            Runnable login = Objects.requireNonNull(turns.remove(next));
+            Runnable login = Objects.requireNonNull(waitingLogins.remove(next));
             waiting.remove(next);
             if (next.isActive()) {
-                add(next, active, limits.strangers());
+                add(next, active, limits.unauthenticated());
                 login.run();
             }
         }
@@ -145,7 +145,7 @@ final class Admission {
     void loginEnded(Channel channel) {
         active.remove(channel);
         waiting.remove(channel);
-        turns.remove(channel);
+        waitingLogins.remove(channel);
     }
 
     /** Whether an anonymous client is accepted. It counts until its connection is closed. */

@@ -131,7 +131,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         if (!over) {
-            context.batches().flushAfterThisTurn(session.publishes());
+            context.batches().flushAfterThisIteration(session.publishes());
         }
     }
 

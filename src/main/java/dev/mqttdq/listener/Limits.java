@@ -7,7 +7,7 @@ import java.time.Duration;
  * The resource limits for each client and for all clients together.
  *
  * @param connections maximum open connections; further ones are closed immediately
- * @param strangers maximum unauthenticated connections among them; beyond it, the oldest are closed
+ * @param unauthenticated maximum unauthenticated connections among them; beyond it, the oldest are closed
  * @param anonymous maximum anonymous connections; with the unauthenticated ones, they leave a share for known users
  * @param connectDeadline timeout for the CONNECT on a port without TLS; waiting for a password check does not count
  * @param keepAlive maximum keep-alive of an MQTT 5 client, even if it requests none
@@ -24,7 +24,7 @@ import java.time.Duration;
  */
 public record Limits(
         int connections,
-        int strangers,
+        int unauthenticated,
         int anonymous,
         Duration connectDeadline,
         Duration keepAlive,

@@ -156,7 +156,7 @@ final class ListenerSocket {
         LoginHandler login = new LoginHandler(context, channel, framer, timeout);
         if (tls != null) {
             pipeline.addLast(
-                    new DeferredTls(tls, login::awaitTurn, context.admission().handshakes()));
+                    new DeferredTls(tls, login::awaitPermit, context.admission().handshakes()));
         }
         if (webSocket) {
             int packetBytes = context.limits().packetBytes();
@@ -188,7 +188,7 @@ final class ListenerSocket {
     /** Frees the port until the next {@link #serve}. The connections stay open. */
     void unbind() {
         server.close().awaitUninterruptibly();
-        // The JDK closes a registered socket only at the selector's next turn.
+        // The JDK closes a registered socket only at the selector's next iteration.
         server.eventLoop().schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly();
     }
 

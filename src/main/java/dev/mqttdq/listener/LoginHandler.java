@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
 final class LoginHandler extends ChannelInboundHandlerAdapter {
 
-    /** A larger CONNECT does not wait for a turn, and so stays within the lower limit of active logins. */
+    /** A larger CONNECT does not wait for a permit, and so stays within the lower limit of active logins. */
     private static final int MAX_WAITING_CONNECT_BYTES = 512;
 
     private final ListenerContext context;
@@ -77,7 +77,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void timedOut() {
-        breakOff(
+        abort(
                 channel.pipeline().get(SslHandler.class) == null
                         ? "authentication timeout"
                         : "authentication timeout; if the device is slow, raise ssl.handshake_timeout");
@@ -90,9 +90,9 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     }
 
     /** The wait does not count towards the deadline, because a retry would only add to the load. */
-    void awaitTurn(Runnable step) {
+    void awaitPermit(Runnable step) {
         cancelDeadline();
-        context.admission().awaitTurn(channel, () -> {
+        context.admission().awaitPermit(channel, () -> {
             startDeadline();
             try {
                 step.run();
@@ -121,13 +121,13 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
                 return;
             }
             if (!(packet instanceof MqttMessage message)) {
-                breakOff("not MQTT");
+                abort("not MQTT");
             } else if (message.decoderResult().isFailure()) {
                 refuseUnreadable(message);
             } else if (message instanceof MqttConnectMessage connect) {
                 login(new ConnectRequest(connect), connect.fixedHeader().remainingLength());
             } else {
-                breakOff(message.fixedHeader().messageType() + " before CONNECT");
+                abort(message.fixedHeader().messageType() + " before CONNECT");
             }
         } finally {
             ReferenceCountUtil.release(packet);
@@ -152,7 +152,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
                     : tooLong ? Refusal.PACKET_TOO_LARGE : Refusal.MALFORMED;
             refuse(refusal, null, header.version() == MqttVersion.MQTT_5.protocolLevel());
         } else {
-            breakOff(tooLong ? "packet too large" : "malformed packet");
+            abort(tooLong ? "packet too large" : "malformed packet");
         }
     }
 
@@ -167,19 +167,19 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             checkCertificate(request, tls.engine().getSession());
         } else if (username != null && !context.access().get().ignoresCredentials(username)) {
             framer.hold();
-            // A TLS connection has had its turn.
+            // A TLS connection has had its permit.
             if (tls == null
                     && bytes <= MAX_WAITING_CONNECT_BYTES
                     && context.logins()
                             .isSlow(username, valueOf(context.access().get().password(username)))) {
-                awaitTurn(() -> check(request, username));
+                awaitPermit(() -> check(request, username));
             } else {
                 check(request, username);
             }
         } else if (!context.access().get().admitsAnonymous()) {
             refuse(Refusal.ANONYMOUS, request);
         } else if (context.admission().admitAnonymous(channel)) {
-            letIn(request, null, null);
+            admit(request, null, null);
         } else {
             refuse(Refusal.BUSY, request);
         }
@@ -195,7 +195,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             } else {
                 Runnable closed = context.expiring().connected(username, certificate);
                 channel.closeFuture().addListener(any -> closed.run());
-                letIn(request, username, null);
+                admit(request, username, null);
             }
         } catch (RefusedCertificateException e) {
             refuse(Refusal.ANONYMOUS, e.name(), request.mqtt5(), String.valueOf(e.getMessage()));
@@ -228,14 +228,14 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             return;
         }
         switch (outcome) {
-            case ADMITTED -> letIn(request, request.username(), hash);
+            case ADMITTED -> admit(request, request.username(), hash);
             case WRONG -> refuse(Refusal.BAD_CREDENTIALS, request);
             case TOO_MANY_FAILURES -> refuse(Refusal.TOO_MANY_FAILURES, request);
             case BUSY -> refuse(Refusal.BUSY, request);
         }
     }
 
-    private void letIn(ConnectRequest request, @Nullable String username, @Nullable Secret hash) {
+    private void admit(ConnectRequest request, @Nullable String username, @Nullable Secret hash) {
         over = true;
         String clientId = request.clientId().isEmpty() ? UUID.randomUUID().toString() : request.clientId();
         ClientName name = new ClientName(username, clientId);
@@ -311,7 +311,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void breakOff(String why) {
+    private void abort(String why) {
         if (!over) {
             over = true;
             context.reports().violation(address, why);

@@ -43,14 +43,14 @@ final class FairQueue<T> {
 
     /** Removes the first element of the next FIFO in turn; empty if the queue is empty. */
     synchronized Optional<T> poll() {
-        Iterator<Map.Entry<String, Deque<T>>> turns = lines.entrySet().iterator();
-        if (!turns.hasNext()) {
+        Iterator<Map.Entry<String, Deque<T>>> roundRobin = lines.entrySet().iterator();
+        if (!roundRobin.hasNext()) {
             return Optional.empty();
         }
-        Map.Entry<String, Deque<T>> turn = turns.next();
-        String network = turn.getKey();
-        Deque<T> line = turn.getValue();
-        turns.remove();
+        Map.Entry<String, Deque<T>> next = roundRobin.next();
+        String network = next.getKey();
+        Deque<T> line = next.getValue();
+        roundRobin.remove();
         T first = line.remove();
         if (!line.isEmpty()) {
             lines.put(network, line);

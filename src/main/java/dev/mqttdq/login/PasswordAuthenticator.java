@@ -162,11 +162,11 @@ public final class PasswordAuthenticator {
             answer(check, known);
             return check.answer;
         }
-        Optional<Check> crowdedOut = waiting.add(network, check);
-        if (crowdedOut.isEmpty()) {
+        Optional<Check> evicted = waiting.add(network, check);
+        if (evicted.isEmpty()) {
             threads.execute(this::checkNext);
         } else {
-            answer(crowdedOut.get(), Outcome.BUSY);
+            answer(evicted.get(), Outcome.BUSY);
         }
         return check.answer;
     }

@@ -12,7 +12,7 @@ public final class BackOff {
     private static final Duration LONGEST = Duration.ofSeconds(60);
     private static final double JITTER = 0.25;
     /** This many doublings reach any maximum, and do not overflow. */
-    private static final int MOST_DOUBLINGS = 20;
+    private static final int MAX_DOUBLINGS = 20;
 
     private final Duration first;
     private final Duration longest;
@@ -64,7 +64,7 @@ public final class BackOff {
 
     /** The delay after this many consecutive failures, counted from 1. */
     public Duration after(int failures) {
-        Duration doubled = first.multipliedBy(1L << Math.min(failures - 1, MOST_DOUBLINGS));
+        Duration doubled = first.multipliedBy(1L << Math.min(failures - 1, MAX_DOUBLINGS));
         Duration delay = doubled.compareTo(longest) < 0 ? doubled : longest;
         return Duration.ofNanos((long) (delay.toNanos() * (1 - JITTER * random.nextDouble())));
     }

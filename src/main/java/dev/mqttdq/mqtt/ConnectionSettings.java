@@ -93,8 +93,8 @@ public record ConnectionSettings(
         return servers().get(Math.floorMod(options.rotation(), servers().size()));
     }
 
-    /** The server's addresses in the order for this attempt: each of its turns starts with the next one. */
-    public <T> List<T> inTurn(List<T> addresses) {
+    /** The server's addresses in the order for this attempt: each attempt at that server starts with the next one. */
+    public <T> List<T> rotated(List<T> addresses) {
         List<T> rotated = new ArrayList<>(addresses);
         Collections.rotate(rotated, -(options.rotation() / servers().size()));
         return rotated;

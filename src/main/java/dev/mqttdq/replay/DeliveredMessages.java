@@ -48,10 +48,10 @@ public final class DeliveredMessages {
     private static final long DISORDER_MILLIS = 10_000;
 
     /** @param message with its original arrival time */
-    public record Entry(long offset, BridgeMessage message, long deliveredAtMillis) {}
+    public record DeliveredMessage(long offset, BridgeMessage message, long deliveredAtMillis) {}
 
     /** @param next where to continue; null after the last message */
-    public record Page(List<Entry> entries, @Nullable Long next) {}
+    public record Page(List<DeliveredMessage> entries, @Nullable Long next) {}
 
     /** @param next where to continue; null after the last message */
     public record Deleted(int messages, @Nullable Long next) {}
@@ -61,7 +61,7 @@ public final class DeliveredMessages {
 
         static final Size NONE = new Size(0, 0);
 
-        Size plus(List<Entry> entries) {
+        Size plus(List<DeliveredMessage> entries) {
             return new Size(
                     messages + entries.size(),
                     bytes
@@ -248,16 +248,16 @@ public final class DeliveredMessages {
     public CompletableFuture<Deleted> delete(ReplayRange range, Span span) {
         return read(span, range::contains)
                 .thenCompose(page -> partition
-                        .delete(page.entries.stream().map(Entry::offset).toList())
+                        .delete(page.entries.stream().map(DeliveredMessage::offset).toList())
                         .thenApply(messages -> new Deleted(messages, page.next)));
     }
 
-    private CompletableFuture<Page> read(Span span, Predicate<Entry> selection) {
+    private CompletableFuture<Page> read(Span span, Predicate<DeliveredMessage> selection) {
         return partition
                 .browse(span.first, PAGE_MESSAGES, PAGE_BYTES)
                 .thenApplyAsync(
                         found -> {
-                            List<Entry> entries = found.stream()
+                            List<DeliveredMessage> entries = found.stream()
                                     .filter(stored -> stored.offset() < span.end)
                                     .map(DeliveredMessages::entry)
                                     .filter(selection)
@@ -275,9 +275,9 @@ public final class DeliveredMessages {
                 || (!maxAge.isZero() && nowMillis - message.arrivedAtMillis() >= maxAge.toMillis());
     }
 
-    private static Entry entry(StoredMessage stored) {
+    private static DeliveredMessage entry(StoredMessage stored) {
         long arrival = Long.parseLong(Objects.requireNonNull(stored.key()));
-        return new Entry(
+        return new DeliveredMessage(
                 stored.offset(),
                 stored.message().withArrival(arrival),
                 stored.message().arrivedAtMillis());

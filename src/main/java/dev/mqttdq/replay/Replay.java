@@ -45,7 +45,7 @@ final class Replay {
     private final EventLoop loop;
     private final InstantSource clock;
     private final AtomicReference<ReplayProgress> progress;
-    private final Deque<DeliveredMessages.Entry> read = new ArrayDeque<>();
+    private final Deque<DeliveredMessages.DeliveredMessage> read = new ArrayDeque<>();
 
     /** What is left to read; null at the end. */
     private DeliveredMessages.@Nullable Span unread;

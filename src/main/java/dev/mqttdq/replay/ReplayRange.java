@@ -12,7 +12,7 @@ import dev.mqttdq.message.TopicFilter;
  */
 public record ReplayRange(long fromMillis, long toMillis, TopicFilter topic) {
 
-    boolean contains(DeliveredMessages.Entry entry) {
+    boolean contains(DeliveredMessages.DeliveredMessage entry) {
         return (contains(entry.message().arrivedAtMillis()) || contains(entry.deliveredAtMillis()))
                 && (topic.value().equals("#") || topic.matches(entry.message().topic()));
     }

@@ -26,7 +26,7 @@ public final class Tail implements Consumer<BridgeMessage> {
     private final String prefix = UUID.randomUUID().toString().substring(0, 8) + "-";
 
     private final Predicate<BridgeMessage> filter;
-    private final Deque<Entry> entries = new ArrayDeque<>();
+    private final Deque<TailedMessage> entries = new ArrayDeque<>();
     private long bytes;
     private long total;
 
@@ -34,13 +34,13 @@ public final class Tail implements Consumer<BridgeMessage> {
      * @param message with at most one payload byte more than is shown
      * @param size of the whole payload
      */
-    public record Entry(BridgeMessage message, int size) {}
+    public record TailedMessage(BridgeMessage message, int size) {}
 
     /**
      * @param missed messages that were overwritten before this read
      * @param resumed whether the viewer's cursors included one of this tail; otherwise it starts at the present
      */
-    public record Page(List<Entry> entries, long missed, boolean resumed, String cursor) {}
+    public record Page(List<TailedMessage> entries, long missed, boolean resumed, String cursor) {}
 
     Tail(Predicate<BridgeMessage> filter) {
         this.filter = filter;
@@ -49,7 +49,7 @@ public final class Tail implements Consumer<BridgeMessage> {
     @Override
     public void accept(BridgeMessage message) {
         if (filter.test(message)) {
-            add(new Entry(truncated(message), message.payload().length));
+            add(new TailedMessage(truncated(message), message.payload().length));
         }
     }
 
@@ -65,7 +65,7 @@ public final class Tail implements Consumer<BridgeMessage> {
                         message.properties());
     }
 
-    private synchronized void add(Entry entry) {
+    private synchronized void add(TailedMessage entry) {
         entries.add(entry);
         total++;
         bytes += entry.message().weight();
@@ -80,7 +80,7 @@ public final class Tail implements Consumer<BridgeMessage> {
                 .filter(cursor -> cursor.matches(prefix + "[0-9]{1,18}"))
                 .mapToLong(cursor -> Long.parseLong(cursor.substring(prefix.length())))
                 .findFirst();
-        List<Entry> kept;
+        List<TailedMessage> kept;
         long end;
         synchronized (this) {
             kept = new ArrayList<>(entries);

@@ -28,7 +28,7 @@ final class TopicCounter implements Consumer<BridgeMessage> {
     private static final int MAX_TOPIC_CHARS = 256;
 
     private final Instant since;
-    private final Map<String, Entry> entries = new HashMap<>();
+    private final Map<String, TopicCount> entries = new HashMap<>();
     private long messages;
     private long bytes;
 
@@ -37,7 +37,7 @@ final class TopicCounter implements Consumer<BridgeMessage> {
 
     private long errorBytes;
 
-    private static final class Entry {
+    private static final class TopicCount {
         /** The traffic that it may have had before it got this entry. */
         final long missedMessages;
 
@@ -45,7 +45,7 @@ final class TopicCounter implements Consumer<BridgeMessage> {
         long messages;
         long bytes;
 
-        Entry(long missedMessages, long missedBytes) {
+        TopicCount(long missedMessages, long missedBytes) {
             this.missedMessages = missedMessages;
             this.missedBytes = missedBytes;
         }
@@ -76,12 +76,12 @@ final class TopicCounter implements Consumer<BridgeMessage> {
     }
 
     private synchronized void add(String topic, long size) {
-        Entry entry = entries.get(topic);
+        TopicCount entry = entries.get(topic);
         if (entry == null) {
             if (entries.size() == CAPACITY) {
                 evict();
             }
-            entry = new Entry(errorMessages, errorBytes);
+            entry = new TopicCount(errorMessages, errorBytes);
             entries.put(topic, entry);
         }
         entry.messages++;
@@ -92,12 +92,12 @@ final class TopicCounter implements Consumer<BridgeMessage> {
 
     /** Frees at least half of the entries, so that the sorting is spread over many messages. */
     private void evict() {
-        errorMessages = Math.max(errorMessages, threshold(Entry::maxMessages));
-        errorBytes = Math.max(errorBytes, threshold(Entry::maxBytes));
+        errorMessages = Math.max(errorMessages, threshold(TopicCount::maxMessages));
+        errorBytes = Math.max(errorBytes, threshold(TopicCount::maxBytes));
         entries.values().removeIf(entry -> entry.maxMessages() <= errorMessages && entry.maxBytes() <= errorBytes);
     }
 
-    private long threshold(ToLongFunction<Entry> weight) {
+    private long threshold(ToLongFunction<TopicCount> weight) {
         long[] weights = entries.values().stream().mapToLong(weight).toArray();
         Arrays.sort(weights);
         return weights[CAPACITY - KEPT - 1];

@@ -99,7 +99,7 @@ final class FirstHopProbe {
             measure(Qos.AT_MOST_ONCE, Math.min(request.count(), MAX_QOS0_COUNT));
             measure(Qos.AT_LEAST_ONCE, request.count());
         } catch (IOException e) {
-            problems.add("The probe failed at " + source.called() + ": " + e.getMessage());
+            problems.add("The probe failed at " + source.displayName() + ": " + e.getMessage());
         } finally {
             endSession();
         }

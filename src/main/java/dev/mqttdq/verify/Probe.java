@@ -63,7 +63,7 @@ final class Probe {
         this.tls = tls;
         this.deadline = deadline;
         tally = new Tally(deadline.nanoTime());
-        destination = bridge.remote().called();
+        destination = bridge.remote().displayName();
         sourceTopic = bridge.unbatch() ? Objects.requireNonNull(route.batchTopic()) : request.topic();
         atSource = bridge.unbatch()
                 ? new ProbeFraming.Batched(request.topic().substring(sourceTopic.length() + 1))
@@ -127,7 +127,7 @@ final class Probe {
             return Optional.empty();
         } catch (IOException e) {
             return Optional.of(
-                    failed("The probe cannot publish at " + bridge.source().called() + ": " + e.getMessage()));
+                    failed("The probe cannot publish at " + bridge.source().displayName() + ": " + e.getMessage()));
         }
     }
 

@@ -138,7 +138,7 @@ final class HubBench {
         }
     }
 
-    private void receipt(String site, Receipt.Entry entry) {
+    private void receipt(String site, Receipt.StreamReport entry) {
         if (entry.stored() != null) {
             NavigableMap<Long, Long> covered =
                     sentAt.get(site + " " + entry.id()).headMap(entry.stored().last(), true);

@@ -81,7 +81,7 @@ class HubIT {
             }
         }
 
-        void receipt(Receipt.Entry entry) {
+        void receipt(Receipt.StreamReport entry) {
             if (entry.stored() != null && entry.stored().contains(confirmed)) {
                 confirmed = entry.stored().last() + 1;
                 next = Math.max(next, confirmed);
@@ -103,7 +103,7 @@ class HubIT {
     }
 
     private final List<AutoCloseable> running = new ArrayList<>();
-    private final Queue<Map.Entry<String, Receipt.Entry>> receipts = new ConcurrentLinkedQueue<>();
+    private final Queue<Map.Entry<String, Receipt.StreamReport>> receipts = new ConcurrentLinkedQueue<>();
     private final Map<String, Site> sites = new TreeMap<>();
     private ScriptedSites link;
 
@@ -193,7 +193,7 @@ class HubIT {
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> {
-                    for (Map.Entry<String, Receipt.Entry> next; (next = receipts.poll()) != null; ) {
+                    for (Map.Entry<String, Receipt.StreamReport> next; (next = receipts.poll()) != null; ) {
                         if (!next.getKey().equals("rubbish")) {
                             sites.get(next.getKey()).receipt(next.getValue());
                         }

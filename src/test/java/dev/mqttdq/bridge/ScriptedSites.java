@@ -35,7 +35,7 @@ final class ScriptedSites implements AutoCloseable {
     /** Runs on the thread that reads the receipts. */
     @FunctionalInterface
     interface Listener {
-        void receipt(String site, Receipt.Entry entry);
+        void receipt(String site, Receipt.StreamReport entry);
     }
 
     private final WireClient batches;

@@ -65,7 +65,7 @@ class AdmissionTest {
         int index = channels.size();
         channels.add(channel);
         assertThat(admission.admit(channel)).isTrue();
-        admission.awaitTurn(channel, () -> started.add(index));
+        admission.awaitPermit(channel, () -> started.add(index));
     }
 
     private void poll(int times) {

@@ -217,7 +217,7 @@ class HostileClientsIT {
     @Test
     void timesOutHalfOpenConnections() {
         startAgain(limits(SHORT, LONG), System::nanoTime);
-        List<WireClient> clients = open(LIMITS.strangers());
+        List<WireClient> clients = open(LIMITS.unauthenticated());
         for (int i = 0; i < clients.size(); i++) {
             clients.get(i).sendHex(BEGUN.get(i % BEGUN.size()));
         }
@@ -233,8 +233,8 @@ class HostileClientsIT {
         // Which of several that come together is the oldest, nobody knows.
         List<WireClient> clients = new ArrayList<>(open(1));
         fixture.awaitConnections(2);
-        clients.addAll(open(LIMITS.strangers() - 1));
-        fixture.awaitConnections(LIMITS.strangers() + 1);
+        clients.addAll(open(LIMITS.unauthenticated() - 1));
+        fixture.awaitConnections(LIMITS.unauthenticated() + 1);
         try (WireClient oneMore = WireClient.mqtt5(fixture.port(), "one more")) {
             clients.get(0).awaitClose();
             oneMore.ping();

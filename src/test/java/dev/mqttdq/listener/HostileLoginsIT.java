@@ -46,7 +46,7 @@ class HostileLoginsIT {
 
     @Test
     void idleConnectionsDoNotBlockOthers() {
-        for (int i = 0; i < Limits.DEFAULT.strangers() + 100; i++) {
+        for (int i = 0; i < Limits.DEFAULT.unauthenticated() + 100; i++) {
             open();
         }
 

@@ -17,7 +17,7 @@ class ConnectionSettingsTest {
                         .mapToObj(failures -> String.join(
                                 "",
                                 settings.with(settings.options().withRotation(failures))
-                                        .inTurn(List.of("a", "b", "c")))))
+                                        .rotated(List.of("a", "b", "c")))))
                 .containsExactly("abc", "bca", "cab", "abc");
     }
 }

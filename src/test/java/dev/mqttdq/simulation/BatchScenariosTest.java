@@ -450,7 +450,7 @@ class BatchScenariosTest {
     }
 
     private void confirm(String stream, PositionRange stored) {
-        Receipt receipt = new Receipt(List.of(new Receipt.Entry(stream, stored, null)));
+        Receipt receipt = new Receipt(List.of(new Receipt.StreamReport(stream, stored, null)));
         network.cloud.publish(Receipt.topic("batches/site"), new String(receipt.encode(), StandardCharsets.UTF_8));
         network.run(ofSeconds(1));
     }

@@ -176,7 +176,7 @@ final class EmqxPolicy implements BrokerPolicy {
 
     @Override
     public boolean queues(Session session, Outgoing message) {
-        if (!hasTurn(session, message)) {
+        if (!hasSlot(session, message)) {
             return false;
         }
         if (queuesEnabled
@@ -201,7 +201,7 @@ final class EmqxPolicy implements BrokerPolicy {
     }
 
     /** The members of a share group take turns, connected or not. */
-    private boolean hasTurn(Session session, Outgoing outgoing) {
+    private boolean hasSlot(Session session, Outgoing outgoing) {
         return session.subscriptions.keySet().stream()
                 .filter(filter -> filter.startsWith("$share/")
                         && broker.matches(filter, outgoing.message().topic()))

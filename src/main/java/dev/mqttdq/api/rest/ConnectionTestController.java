@@ -102,7 +102,7 @@ class ConnectionTestController {
         BrokerSettings running = runningWithClientIdOf(settings);
         if (running != null && !hasSameLogin(running, settings)) {
             ConnectionSettings unsaved = session(settings, settings.protoVer(), settings.clientidPrefix());
-            return inTurn(() -> ConnectionTester.runWithoutLogin(network, unsaved, nanoTime));
+            return runLimited(() -> ConnectionTester.runWithoutLogin(network, unsaved, nanoTime));
         }
         // Other settings, such as session_expiry_s = 0, would replace the running connection and could end its session.
         settings = running == null ? settings : running;
@@ -122,7 +122,7 @@ class ConnectionTestController {
                         ? session.with(session.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, true))
                         : session;
         byte[] payload = "mqtt-dq test message".getBytes(StandardCharsets.UTF_8);
-        return inTurn(() -> ConnectionTester.run(network, tested, topic, payload, nanoTime));
+        return runLimited(() -> ConnectionTester.run(network, tested, topic, payload, nanoTime));
     }
 
     /** The active remote with the same exact client ID. Its server may differ, because one broker can have several addresses. */
@@ -165,7 +165,7 @@ class ConnectionTestController {
         ConnectionSettings session =
                 session(source, source.protoVer(), source.clientidPrefix()).negotiatingVersion();
         TestMessage message = bridges.follow(bridge);
-        return inTurn(() -> {
+        return runLimited(() -> {
             long deadLetters = now(bridge).losses().deadLetters();
             List<Step> steps =
                     new ArrayList<>(ConnectionTester.run(network, session, topic, message.payload(), nanoTime));
@@ -252,7 +252,7 @@ class ConnectionTestController {
         return ConnectionSettings.ofPublisher(broker, version, clientIdPrefix + "test", Duration.ofMinutes(1));
     }
 
-    private ResponseEntity<TestResult> inTurn(Supplier<List<Step>> trial) {
+    private ResponseEntity<TestResult> runLimited(Supplier<List<Step>> trial) {
         if (!running.tryAcquire()) {
             throw new ResponseStatusException(
                     HttpStatus.SERVICE_UNAVAILABLE, "Too many concurrent connection tests; retry shortly");

@@ -33,7 +33,7 @@ record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redacted) {
         return view(found.place().toString(), message, message.payload().length, letter, null);
     }
 
-    MessageView kept(DeliveredMessages.Entry entry) {
+    MessageView kept(DeliveredMessages.DeliveredMessage entry) {
         BridgeMessage message = entry.message();
         return view(
                 "0-" + entry.offset(),

@@ -42,7 +42,7 @@ public class AuditLog {
     private static final JsonMapper JSON = JsonMapper.shared();
 
     private final Catalog catalog;
-    private final Deque<Entry> entries = new ArrayDeque<>();
+    private final Deque<AuditEvent> entries = new ArrayDeque<>();
 
     AuditLog(Catalog catalog) {
         this.catalog = catalog;
@@ -55,7 +55,7 @@ public class AuditLog {
             catalog.read(KEY)
                     .ifPresent(stored -> new String(stored, StandardCharsets.UTF_8)
                             .lines()
-                            .forEach(line -> entries.add(JSON.readValue(line, Entry.class))));
+                            .forEach(line -> entries.add(JSON.readValue(line, AuditEvent.class))));
         } catch (StorageException | JacksonException e) {
             log.warn("Cannot load the audit log: {}", e.getMessage());
         }
@@ -67,7 +67,7 @@ public class AuditLog {
      * @param from the client's address
      * @param action the method, path and parameters, without the common path prefix
      */
-    record Entry(Instant at, String user, String from, String action) {}
+    record AuditEvent(Instant at, String user, String from, String action) {}
 
     /** The entries, newest first. */
     @GetMapping(PluginApi.BASE + "/audit")
@@ -75,7 +75,7 @@ public class AuditLog {
         if (catalog.isShared()) {
             load();
         }
-        List<Entry> latest = new ArrayList<>(entries);
+        List<AuditEvent> latest = new ArrayList<>(entries);
         Collections.reverse(latest);
         return PluginApi.json(PluginApi.object().putPOJO("changes", latest));
     }
@@ -92,7 +92,7 @@ public class AuditLog {
 
     synchronized void note(String user, String from, String action) {
         String shown = Printable.of(action.replace(PluginApi.BASE, "").replace(PluginApi.ROOT, ""));
-        Entry entry = new Entry(Instant.now().truncatedTo(ChronoUnit.SECONDS), Printable.of(user), from, shown);
+        AuditEvent entry = new AuditEvent(Instant.now().truncatedTo(ChronoUnit.SECONDS), Printable.of(user), from, shown);
         log.info("audit: {} from {}: {}", entry.user(), from, shown);
         if (catalog.isShared()) {
             appendShared(entry);
@@ -111,11 +111,11 @@ public class AuditLog {
         }
     }
 
-    private static String line(Entry entry) {
+    private static String line(AuditEvent entry) {
         return JSON.<ObjectNode>valueToTree(entry).put("version", VERSION).toString();
     }
 
-    private void appendShared(Entry entry) {
+    private void appendShared(AuditEvent entry) {
         catalog.update(KEY, stored -> {
                     List<String> lines = new String(stored.orElse(new byte[0]), StandardCharsets.UTF_8)
                             .lines()

@@ -105,7 +105,7 @@ public class SecurityConfiguration {
                                 .authenticated())
                 .addFilterBefore(
                         (request, response, chain) -> {
-                            letInstanceIn((HttpServletRequest) request, peers, forwarded);
+                            authenticatePeer((HttpServletRequest) request, peers, forwarded);
                             chain.doFilter(request, response);
                         },
                         AuthorizationFilter.class)
@@ -182,7 +182,7 @@ public class SecurityConfiguration {
     }
 
     /** Authenticates a request that a peer forwarded to one of these paths as its original user. */
-    private static void letInstanceIn(HttpServletRequest request, PeerAccess peers, String paths) {
+    private static void authenticatePeer(HttpServletRequest request, PeerAccess peers, String paths) {
         String user = request.getHeader(PeerAccess.USER);
         if (user == null
                 || !request.getServletPath().matches(paths)

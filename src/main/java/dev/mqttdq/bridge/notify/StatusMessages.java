@@ -359,7 +359,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
             Stream<String> wait = Stream.ofNullable(session.budgetWait())
                     .map(text ->
                             "notify.at: the connection for status messages to %s closes repeatedly, and is %s; check that no other site has this node name"
-                                    .formatted(broker.called(), text));
+                                    .formatted(broker.displayName(), text));
             return Stream.concat(denials.values().stream(), wait);
         }
 
@@ -426,7 +426,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
             } else if (refusal.reason() == Reason.REASON_CODE) {
                 String warning =
                         "notify.at: %s rejected the status message for %s (%s); allow this account to publish retained messages there"
-                                .formatted(broker.called(), Printable.of(to), refusal.getMessage());
+                                .formatted(broker.displayName(), Printable.of(to), refusal.getMessage());
                 if (!warning.equals(denials.put(to, warning))) {
                     log.warn("{}", warning);
                 }

@@ -21,7 +21,9 @@ final class LongTable {
 
     void put(long key, long value) {
         int index = indexOf(key);
-        size += slots[index + 1] == MISSING ? 1 : 0;
+        if (slots[index + 1] == MISSING) {
+            size++;
+        }
         slots[index] = key;
         slots[index + 1] = value;
         if (size > slots.length / 2 * 3 / 4) {

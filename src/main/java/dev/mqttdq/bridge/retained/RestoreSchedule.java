@@ -139,7 +139,7 @@ final class RestoreSchedule {
      *
      * @param afterReconnects false if only a gap calls for a restore
      */
-    boolean takeTurn(boolean afterReconnects, List<Progress> opposite) {
+    boolean beginIfDue(boolean afterReconnects, List<Progress> opposite) {
         boolean due = hasGap() || (afterReconnects && now.reconnects() != restored.reconnects());
         dueChecks = due ? dueChecks + 1 : 0;
         boolean mayBePoison =

@@ -182,7 +182,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         boolean onlyRetries = !schedule.hadOutage() && isPoisonSuspected(connectors);
         List<Progress> others = opposite.stream().map(RetainedRestore::progress).toList();
         boolean afterGap = schedule.hasGap();
-        if (schedule.takeTurn(settings.restoreRetained() && !onlyRetries, others)) {
+        if (schedule.beginIfDue(settings.restoreRetained() && !onlyRetries, others)) {
             // A remote that has lost its state needs back the messages that came from it, too.
             long lost = opposite.stream().mapToLong(other -> other.newSessions).sum();
             boolean includeOwn = lost != newSessionsAtRemote && others.stream().noneMatch(Progress::hasGap);

@@ -290,13 +290,13 @@ public final class StatusRules {
     }
 
     /** Why a partition cannot store messages, or else why one has lost some. */
-    private static @Nullable DeliveryProblem storeProblem(BridgeSnapshot bridge) {
+    static @Nullable DeliveryProblem storeProblem(BridgeSnapshot bridge) {
         return first(Stream.concat(bridge.buffers().stream().filter(BufferSnapshot::broken), bridge.buffers().stream())
                 .map(buffer -> other(buffer.problem())));
     }
 
     /** The problem of the source session, or why the bridge does not run. A session reports a conflict as a warning too. */
-    private static @Nullable DeliveryProblem bridgeProblem(BridgeSnapshot bridge) {
+    static @Nullable DeliveryProblem bridgeProblem(BridgeSnapshot bridge) {
         String text = bridge.problem();
         boolean conflict = (bridge.local() == Local.DISCONNECTED || bridge.local() == Local.DRAINING)
                 && bridge.sourceReport().warnings().stream().anyMatch(SourceWarning::reportsClientIdConflict);
@@ -349,159 +349,24 @@ public final class StatusRules {
         };
     }
 
-    private static @Nullable DeliveryProblem warningProblem(BridgeSnapshot bridge) {
+    static @Nullable DeliveryProblem warningProblem(BridgeSnapshot bridge) {
         SourceWarning warning = warningBehind(finding(bridge), bridge);
         return warning == null ? null : other(warning.message());
     }
 
-    private static @Nullable DeliveryProblem remoteProblem(BridgeSnapshot bridge) {
+    static @Nullable DeliveryProblem remoteProblem(BridgeSnapshot bridge) {
         return first(bridge.connectors().stream().map(ConnectorSnapshot::typedProblem));
     }
 
-    private static @Nullable DeliveryProblem anyProblem(BridgeSnapshot bridge) {
+    static @Nullable DeliveryProblem anyProblem(BridgeSnapshot bridge) {
         return first(Stream.of(storeProblem(bridge), bridgeProblem(bridge), remoteProblem(bridge)));
     }
 
-    private static @Nullable DeliveryProblem other(@Nullable String text) {
+    static @Nullable DeliveryProblem other(@Nullable String text) {
         return text == null ? null : new DeliveryProblem(Cause.OTHER, text);
     }
 
     private static @Nullable DeliveryProblem first(Stream<@Nullable DeliveryProblem> problems) {
         return problems.filter(Objects::nonNull).findFirst().orElse(null);
-    }
-
-    @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
-    enum Finding {
-        OK(BridgeStatus.OK, null, null, null),
-        DISABLED(BridgeStatus.DISABLED, null, "Bridge disabled in config; workers stopped and queue purged", null),
-        NOT_PURGED(
-                BridgeStatus.DISABLED,
-                StatusRules::anyProblem,
-                "Bridge disabled in config; workers stopped, queue not yet purged",
-                "Check the permissions of the queue directory; the purge is retried automatically"),
-        STARTING(BridgeStatus.PARTIAL, null, "The bridge is starting", null),
-        CONNECTING(BridgeStatus.DISCONNECTED, null, "The bridge is connecting to the remote", null),
-        WORKERS_MISSING(
-                BridgeStatus.ERROR,
-                StatusRules::anyProblem,
-                "Expected bridge workers are missing",
-                "Fix the reported error; the bridge restarts automatically"),
-        NO_OWNER(
-                BridgeStatus.ERROR,
-                StatusRules::bridgeProblem,
-                "No instance runs this bridge",
-                "A takeover needs a few seconds. If this lasts, fix the reported error; the {source} buffers messages meanwhile"),
-        STORE_BROKEN(
-                BridgeStatus.ERROR,
-                StatusRules::storeProblem,
-                "A queue partition cannot store messages",
-                "Free disk space or fix the permissions of the volume; the {source} keeps the messages" + " meanwhile"),
-        QUEUE_FULL(
-                BridgeStatus.ERROR,
-                StatusRules::remoteProblem,
-                "A queue partition is full, so publishers wait",
-                "Restore or speed up delivery to the remote, or raise queue.max_total_bytes"),
-        TASK_FAILED(
-                BridgeStatus.ERROR, StatusRules::warningProblem, "An internal error may have stopped the bridge", null),
-        SUBSCRIPTION_REFUSED(
-                BridgeStatus.ERROR,
-                StatusRules::bridgeProblem,
-                "The {source} refused the subscription",
-                "Check that the {source} supports this subscription and that its ACL rules allow filter_topic"),
-        NONE_CONNECTED(
-                BridgeStatus.DISCONNECTED,
-                StatusRules::remoteProblem,
-                "All connector slots are disconnected",
-                "Check that the remote is reachable and accepts the credentials; messages are queued on disk"),
-        NO_NODE_RESPONDED(BridgeStatus.DISCONNECTED, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES),
-        SOME_CONNECTED(
-                BridgeStatus.PARTIAL,
-                StatusRules::remoteProblem,
-                "Only part of the connector capacity is connected",
-                "The other connections are retrying with back-off; if this persists, check the remote's connection limit"),
-        LOCAL_DISCONNECTED(
-                BridgeStatus.PARTIAL,
-                StatusRules::bridgeProblem,
-                "The {source} is not connected",
-                "Check that the {source} is reachable and accepts the credentials"),
-        SUBSCRIBING(
-                BridgeStatus.PARTIAL,
-                StatusRules::bridgeProblem,
-                "The {source} has not yet confirmed the subscription",
-                null),
-        LOOPING(
-                BridgeStatus.PARTIAL,
-                StatusRules::bridgeProblem,
-                "Messages run in a loop between bridges",
-                "Change filter_topic or remote_topic of one bridge to break the loop"),
-        PAUSED(
-                BridgeStatus.PARTIAL,
-                null,
-                "Paused by an operator; messages collect on disk",
-                "Resume the bridge to deliver the backlog"),
-        MULTIPLE_RECEIVERS(
-                BridgeStatus.PARTIAL, StatusRules::warningProblem, "More than one receiver confirms the batches", null),
-        NO_RECEIPTS(
-                BridgeStatus.PARTIAL,
-                StatusRules::remoteProblem,
-                "The receiver does not confirm the batches",
-                "Check that a bridge with unbatch = true subscribes to the batch topic, its status and dead letters, the ACL for the receipts, and the size limit of the broker"),
-        STALLED(
-                BridgeStatus.PARTIAL,
-                StatusRules::anyProblem,
-                "Messages are waiting but the remote has acknowledged none for over " + STALL_LIMIT.toSeconds() + " s",
-                "Check the link and the remote's load and ACL rules; a large message on a slow link may still be in transit"),
-        DRAINING(BridgeStatus.PARTIAL, null, "Draining for scale-down; not accepting new messages", null),
-        DRAINING_DISCONNECTED(
-                BridgeStatus.DISCONNECTED,
-                StatusRules::remoteProblem,
-                "Draining for scale-down; not accepting new messages, and all connector slots are disconnected",
-                "Restore the connection to the remote before removing this instance"),
-        STORE_DAMAGED(
-                BridgeStatus.PARTIAL,
-                StatusRules::storeProblem,
-                "A queue partition lost messages when it was opened",
-                "Check the log for the lost messages, and the volume for faults"),
-        SOURCE_WARNING(BridgeStatus.PARTIAL, StatusRules::warningProblem, "Possible message loss at the source", null),
-        /** {@link LossRules} has the sentence and the advice. */
-        LOSING(BridgeStatus.PARTIAL, null, null, null),
-        PUBLISHERS_WAIT(BridgeStatus.PARTIAL, StatusRules::warningProblem, "Publishers wait", null),
-        DEAD_LETTERING(
-                BridgeStatus.PARTIAL,
-                bridge -> other(bridge.losses().lastDeadLetter()),
-                "Some messages could not be delivered and are kept as dead letters",
-                "Fix the cause and resend the dead letters, or delete them"),
-        UNSTABLE(BridgeStatus.PARTIAL, StatusRules::remoteProblem, "The connection to the remote is unstable", null),
-        REFUSING(
-                BridgeStatus.PARTIAL,
-                StatusRules::remoteProblem,
-                "The remote refuses some messages, which are being retried",
-                "Check the remote's ACL rules and quota for this topic; other topics are not affected"),
-        CLIENT_REFUSED(BridgeStatus.PARTIAL, StatusRules::warningProblem, "A client needs attention", null),
-        CLUSTER_PARTIAL(BridgeStatus.PARTIAL, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES);
-
-        private static final String ASK_INSTANCES = "Check that all instances are running and can reach each other";
-
-        private final BridgeStatus status;
-        /** Finds the error to show, with any problem of the bridge as the fallback; null if none is shown. */
-        private final @Nullable Function<BridgeSnapshot, @Nullable DeliveryProblem> error;
-
-        private final @Nullable String sentence;
-        private final @Nullable String advice;
-
-        Finding(
-                BridgeStatus status,
-                @Nullable Function<BridgeSnapshot, @Nullable DeliveryProblem> error,
-                @Nullable String sentence,
-                @Nullable String advice) {
-            this.status = status;
-            this.error = error;
-            this.sentence = sentence;
-            this.advice = advice;
-        }
-
-        boolean isDisconnect() {
-            return this == NONE_CONNECTED || this == SOME_CONNECTED || this == LOCAL_DISCONNECTED;
-        }
     }
 }

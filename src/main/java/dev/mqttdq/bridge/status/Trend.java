@@ -1,6 +1,5 @@
 package dev.mqttdq.bridge.status;
 
-import dev.mqttdq.bridge.status.StatusRules.Finding;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

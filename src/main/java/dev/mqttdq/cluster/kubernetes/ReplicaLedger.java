@@ -28,13 +28,13 @@ final class ReplicaLedger {
     static final int MAX_MISSES = 3;
 
     private final JsonStateFile<Content> file;
-    private final Map<ServerAddress, Entry> entries = new LinkedHashMap<>();
+    private final Map<ServerAddress, ReplicaRecord> entries = new LinkedHashMap<>();
     private final Map<ServerAddress, Integer> misses = new HashMap<>();
 
-    private record Content(List<Entry> replicas) {}
+    private record Content(List<ReplicaRecord> replicas) {}
 
     /** @param leftover from the replica's final drain report; null if there was no report */
-    private record Entry(
+    private record ReplicaRecord(
             String name, String host, int port, @Nullable String leftover) {}
 
     ReplicaLedger(Path dataDir) {
@@ -52,7 +52,7 @@ final class ReplicaLedger {
     void responded(ServerAddress address, String name, ReplicaState state) {
         misses.remove(address);
         if (!state.drainEnded() || state.leftover() != null) {
-            entries.put(address, new Entry(name, address.host(), address.port(), state.leftover()));
+            entries.put(address, new ReplicaRecord(name, address.host(), address.port(), state.leftover()));
         } else if (entries.remove(address) != null) {
             log.info("Replica {} has drained completely", name);
         }
@@ -77,7 +77,7 @@ final class ReplicaLedger {
     List<String> active() {
         return entries.values().stream()
                 .filter(entry -> entry.leftover() == null)
-                .map(Entry::name)
+                .map(ReplicaRecord::name)
                 .toList();
     }
 

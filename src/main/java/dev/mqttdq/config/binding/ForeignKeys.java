@@ -26,7 +26,7 @@ final class ForeignKeys {
      * @param names without separators, in lower case
      * @param meaning a key of the section, or a phrase
      */
-    private record Entry(Class<?> section, String names, String meaning) {}
+    private record Hint(Class<?> section, String names, String meaning) {}
 
     private static final String ADDRESS = "host|hostname|ip|address|addr|broker|url|uri|endpoint|serveruri|brokerurl";
     private static final String AGE = "ttl|expiry|retention|maxage|messagettl|(data)?retentionperiod";
@@ -37,7 +37,7 @@ final class ForeignKeys {
     private static final String NO_SUCH_SETTING = "remove it, because this section has no such setting";
     private static final String BLOCK_NAME = "remove it, because the key of the block is its name";
 
-    private static final List<Entry> OF_BROKER = List.of(
+    private static final List<Hint> OF_BROKER = List.of(
             broker("port", "the port is part of 'server', as in \"broker.example.com:8883\""),
             broker(ADDRESS, "server"),
             broker("servers|hosts|brokers|urls", "it belongs at 'server', and further addresses at 'fallback_servers'"),
@@ -76,7 +76,7 @@ final class ForeignKeys {
                     "it belongs at 'bridges.<name>.remote_qos' for publishing, or 'subscribe_qos' for subscribing"),
             broker("topics?", "it belongs at 'bridges.<name>.filter_topic' or 'bridges.<name>.remote_topic'"));
 
-    private static final List<Entry> OF_BRIDGE = List.of(
+    private static final List<Hint> OF_BRIDGE = List.of(
             bridge("enabled", "it belongs at 'enable', where false deletes the bridge's backlog"),
             bridge("disabled?|paused?", "remove it, and use the pause command; enable = false deletes the backlog"),
             bridge("name", BLOCK_NAME),
@@ -115,16 +115,16 @@ final class ForeignKeys {
             bridge("(queue)?dir(ectory)?|queuepath", "queue.base_dir"),
             bridge(COUNT, "remove it; a bridge limits its backlog in bytes, with 'queue.max_total_bytes'"),
             bridge(SIZE, "it belongs at 'queue.max_total_bytes' for the backlog, or 'batch.max_bytes' for one batch"),
-            new Entry(StorageSettings.class, SIZE, "max_total_bytes"),
-            new Entry(
+            new Hint(StorageSettings.class, SIZE, "max_total_bytes"),
+            new Hint(
                     StorageSettings.class, SWITCH + "|name|type", "remove it, because every bridge has its own queue"),
-            new Entry(BatchSettings.class, SWITCH, "remove it; 'batch.topic' turns batching on"),
-            new Entry(BatchSettings.class, SIZE, "max_bytes"),
-            new Entry(BatchSettings.class, COUNT, "remove it; 'batch.max_bytes' and 'batch.max_delay' limit a batch"),
-            new Entry(BatchSettings.class, "(max)?(interval|timeout|time|linger|wait|age)(ms|s)?", "max_delay"),
-            new Entry(BatchSettings.class, "compress(ion)?", "remove it, because batches are always compressed"));
+            new Hint(BatchSettings.class, SWITCH, "remove it; 'batch.topic' turns batching on"),
+            new Hint(BatchSettings.class, SIZE, "max_bytes"),
+            new Hint(BatchSettings.class, COUNT, "remove it; 'batch.max_bytes' and 'batch.max_delay' limit a batch"),
+            new Hint(BatchSettings.class, "(max)?(interval|timeout|time|linger|wait|age)(ms|s)?", "max_delay"),
+            new Hint(BatchSettings.class, "compress(ion)?", "remove it, because batches are always compressed"));
 
-    private static final List<Entry> OF_QUEUES = List.of(
+    private static final List<Hint> OF_QUEUES = List.of(
             queue("topics?|filter|filtertopic", "topic_filter"),
             queue("name", BLOCK_NAME),
             queue("type|kind", "is_lastvalue"),
@@ -139,7 +139,7 @@ final class ForeignKeys {
             queue("prefetch(count)?", "consumer_max_inflight"),
             queue("dlq", "dead_letter_queue"),
             queue(SWITCH + "|durable|persistent|qos", NO_SUCH_SETTING),
-            new Entry(AutoCreate.class, "enabled?", "regular"),
+            new Hint(AutoCreate.class, "enabled?", "regular"),
             listener("host|ip|interface", "address"),
             listener("bind|listen|server", "it belongs at 'queues.listener.address', with the port in 'port'"),
             listener("(tcp|mqtt)port", "port"),
@@ -165,30 +165,30 @@ final class ForeignKeys {
                     "max(packet|message|payload)size|messagesizelimit",
                     "it belongs at 'local.max_packet_size', which also limits the listener"),
             listener("path|maxconnections|keepalives?", NO_SUCH_SETTING),
-            new Entry(Rule.class, "password", "it is part of 'queues.listener.users'"),
-            new Entry(Rule.class, "deny|permission", "remove it, and write allow = true or allow = false"),
-            new Entry(
+            new Hint(Rule.class, "password", "it is part of 'queues.listener.users'"),
+            new Hint(Rule.class, "deny|permission", "remove it, and write allow = true or allow = false"),
+            new Hint(
                     Rule.class,
                     "action|access|subscribe|consume|read|write",
                     "remove it; a rule is for subscribing, unless it has publish = true"),
-            new Entry(Rule.class, "queues?", "it is part of 'topics', as in [\"$queue/orders\"]"));
+            new Hint(Rule.class, "queues?", "it is part of 'topics', as in [\"$queue/orders\"]"));
 
-    private static final List<Entry> OF_OTHERS = List.of(
-            new Entry(NotifySettings.class, "remotes?|brokers?|to|source|server", "at"),
-            new Entry(NotifySettings.class, SWITCH, "remove it; 'notify.at' turns status messages on"),
-            new Entry(NotifySettings.class, "retain(ed)?|qos", NO_SUCH_SETTING),
-            new Entry(CanarySettings.class, SWITCH + "|bridges?", "remove it; 'canary.topics' selects the bridges"),
-            new Entry(TrafficSettings.class, "enabled?", "count_topics"),
-            new Entry(FleetSettings.class, "remote|broker|server|at|from", "source"),
-            new Entry(FleetSettings.class, "filter(topic)?|topicfilter", "topic"),
-            new Entry(FleetSettings.class, SWITCH, "remove it; 'fleet.source' turns the fleet view on"),
+    private static final List<Hint> OF_OTHERS = List.of(
+            new Hint(NotifySettings.class, "remotes?|brokers?|to|source|server", "at"),
+            new Hint(NotifySettings.class, SWITCH, "remove it; 'notify.at' turns status messages on"),
+            new Hint(NotifySettings.class, "retain(ed)?|qos", NO_SUCH_SETTING),
+            new Hint(CanarySettings.class, SWITCH + "|bridges?", "remove it; 'canary.topics' selects the bridges"),
+            new Hint(TrafficSettings.class, "enabled?", "count_topics"),
+            new Hint(FleetSettings.class, "remote|broker|server|at|from", "source"),
+            new Hint(FleetSettings.class, "filter(topic)?|topicfilter", "topic"),
+            new Hint(FleetSettings.class, SWITCH, "remove it; 'fleet.source' turns the fleet view on"),
             top("node|(site|host)?name", "it belongs at the Spring property 'mqtt-dq.node-name'"),
             top("(http|web|ui|api|server)port", "it belongs at the Spring property 'server.port'"),
             top("log(ging)?(level)?", "it belongs at the Spring property 'logging.level.root'"),
             top("(spring|management|logging).+|serveraddress", "remove it, and set it in Spring's application.yaml"),
             top("port", "it belongs at 'queues.listener.port', or at the Spring property 'server.port' for HTTP"));
 
-    private static final List<Entry> ALL = Stream.of(OF_BROKER, OF_BRIDGE, OF_QUEUES, OF_OTHERS)
+    private static final List<Hint> ALL = Stream.of(OF_BROKER, OF_BRIDGE, OF_QUEUES, OF_OTHERS)
             .flatMap(List::stream)
             .toList();
 
@@ -205,7 +205,7 @@ final class ForeignKeys {
         String plain = NearestName.uniform(name).replace(".", "");
         return ALL.stream()
                 .filter(entry -> entry.section == section && plain.matches(entry.names))
-                .map(Entry::meaning)
+                .map(Hint::meaning)
                 .toList();
     }
 
@@ -216,23 +216,23 @@ final class ForeignKeys {
                 .findFirst();
     }
 
-    private static Entry top(String names, String meaning) {
-        return new Entry(Configuration.class, names, meaning);
+    private static Hint top(String names, String meaning) {
+        return new Hint(Configuration.class, names, meaning);
     }
 
-    private static Entry listener(String names, String meaning) {
-        return new Entry(Listener.class, names, meaning);
+    private static Hint listener(String names, String meaning) {
+        return new Hint(Listener.class, names, meaning);
     }
 
-    private static Entry broker(String names, String meaning) {
-        return new Entry(BrokerSettings.class, names, meaning);
+    private static Hint broker(String names, String meaning) {
+        return new Hint(BrokerSettings.class, names, meaning);
     }
 
-    private static Entry bridge(String names, String meaning) {
-        return new Entry(BridgeSettings.class, names, meaning);
+    private static Hint bridge(String names, String meaning) {
+        return new Hint(BridgeSettings.class, names, meaning);
     }
 
-    private static Entry queue(String names, String meaning) {
-        return new Entry(MessageQueueSettings.class, names, meaning);
+    private static Hint queue(String names, String meaning) {
+        return new Hint(MessageQueueSettings.class, names, meaning);
     }
 }

@@ -12,10 +12,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The differences between two configurations: for each bridge, and whether any message queue differs. Compared are resolved settings, the remote's included: spelling,
- * order and written defaults make no difference.
+ * The differences between two configurations: for each bridge, and whether any message queue differs. It compares resolved settings, including those of the remote, so spelling, order and explicit defaults make no difference.
  *
- * @param bridges those that differ, by name
+ * @param bridges the bridges that differ, by name
  * @param queues whether the settings of message queues differ
  */
 public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {

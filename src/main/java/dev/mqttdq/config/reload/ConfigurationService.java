@@ -81,10 +81,10 @@ public final class ConfigurationService
     /** Whether cluster mode is active only because of {@link #holdClusterMode}. */
     private volatile boolean clusterModeHeld;
 
-    /** The file's fingerprint at the last poll. Only on this service's thread. */
+    /** The file's fingerprint at the last poll. Confined to this service's thread. */
     private String lastPolled = "";
 
-    /** The fingerprints of the secret files at the last read and at the last poll. Only on this service's thread. */
+    /** The fingerprints of the secret files at the last read and at the last poll. Confined to this service's thread. */
     private Set<String> secretsRead = Set.of();
 
     private Set<String> secretsPolled = Set.of();
@@ -95,7 +95,7 @@ public final class ConfigurationService
     /** The fingerprint of that content; null after a start from the last good version. */
     private @Nullable String activeFingerprint;
 
-    /** The valid candidate that was last rejected only for its resources. Only on this service's thread. */
+    /** The valid candidate that was last rejected only for its resources. Confined to this service's thread. */
     private @Nullable Configuration awaitingResources;
 
     private int pollsSinceRetry;
@@ -253,7 +253,7 @@ public final class ConfigurationService
                 .map(change -> change.question(current().nodeName()));
     }
 
-    /** These are no notices, because {@code check} often runs on another machine. */
+    /** These warnings are not notices, because {@code check} often runs on another machine. */
     @Override
     public List<String> warnings() {
         Configuration active = current();
@@ -319,7 +319,7 @@ public final class ConfigurationService
         }
     }
 
-    /** First, so that Spring Cloud finds the log levels of a new ConfigMap snapshot in the environment. */
+    /** This listener runs first, so that Spring Cloud finds the log levels of a new ConfigMap snapshot in the environment. */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
@@ -384,7 +384,7 @@ public final class ConfigurationService
     }
 
     /**
-     * Runs an action while the resources of a candidate are reserved. Only on this service's thread.
+     * Runs an action while the resources of a candidate are reserved. Confined to this service's thread.
      *
      * @throws InvalidConfigurationException if one is unavailable
      */
@@ -582,13 +582,13 @@ public final class ConfigurationService
         return lastRead;
     }
 
-    /** The file's content from which the active configuration was loaded. Only on this service's thread. */
+    /** The file's content from which the active configuration was loaded. Confined to this service's thread. */
     Map<String, Object> activeFile() {
         return activeFile;
     }
 
     /**
-     * Call before a new tree replaces the file's. Only on this service's thread.
+     * Call before a new tree replaces the file's. Confined to this service's thread.
      *
      * @throws InvalidConfigurationException if it is empty and the active file is not: a file truncated by a full disk or a stalled
      *     copy must not stop bridges
@@ -606,7 +606,7 @@ public final class ConfigurationService
         return source.fingerprint();
     }
 
-    /** Whether the file has an edit that is rejected or not read yet. Only on this service's thread. */
+    /** Whether the file has an edit that is rejected or not read yet. Confined to this service's thread. */
     boolean hasPendingEdit() {
         return !fingerprint().equals(activeFingerprint);
     }

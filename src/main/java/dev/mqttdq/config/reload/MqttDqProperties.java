@@ -27,8 +27,7 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 
 /**
  * The active configuration. {@link ConfigurationService} fills it at the start and on each {@link RefreshEvent}, with
- * what {@link ConfigurationLoader} has read. Spring's binder would confuse the bridges {@code a-b} and {@code a_b}, and
- * report one error at a time.
+ * what {@link ConfigurationLoader} has read. Spring's binder would confuse the bridges {@code a-b} and {@code a_b}.
  *
  * <p>A reload replaces all settings at once. To read several sections of the same generation, use {@link #current}.
  * Thread-safe; only the thread of {@link ConfigurationService} writes.

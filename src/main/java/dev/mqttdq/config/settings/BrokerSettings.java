@@ -133,7 +133,7 @@ public record BrokerSettings(
     }
 
     /** Returns the broker's name for log and error messages. */
-    public String called() {
+    public String displayName() {
         if (isListener()) {
             return "the listener";
         }

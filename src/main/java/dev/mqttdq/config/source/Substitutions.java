@@ -23,9 +23,9 @@ final class Substitutions {
     private static final int MOST = 2_000;
 
     /** Maximum self-references, as with {@code +=}: for each one, the library traverses all the others. */
-    private static final int MOST_LOOKING_BACK = 100;
+    private static final int MAX_LOOK_BACK = 100;
 
-    private static final int MOST_VALUES = 100_000;
+    private static final int MAX_VALUES = 100_000;
     private static final int LONGEST = 16 << 20;
 
     private static final String QUOTED = "\"[^\"\\\\]*+(?:\\\\.[^\"\\\\]*+)*+\"";
@@ -83,14 +83,14 @@ final class Substitutions {
         }
         Substitutions all = new Substitutions();
         all.read(List.of(), parsed.root());
-        if (all.values.size() > MOST_VALUES
+        if (all.values.size() > MAX_VALUES
                 || all.values.stream()
                                 .mapToLong(value -> value.references.size())
                                 .sum()
                         > MOST
-                || all.values.stream().filter(Value::looksBack).count() > MOST_LOOKING_BACK) {
+                || all.values.stream().filter(Value::looksBack).count() > MAX_LOOK_BACK) {
             throw new ConfigSyntaxException("must not have more than " + MOST + " substitutions, more than "
-                    + MOST_LOOKING_BACK + " self-references such as +=, or more than " + MOST_VALUES
+                    + MAX_LOOK_BACK + " self-references such as +=, or more than " + MAX_VALUES
                     + " values when using substitutions");
         }
         checkLength(all.values.stream().mapToLong(all::length).sum());

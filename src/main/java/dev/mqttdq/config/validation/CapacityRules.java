@@ -9,7 +9,7 @@ import dev.mqttdq.config.value.MemoryBudget;
 final class CapacityRules {
 
     /** A partition holds several files open, and a connection a socket: no heap makes more of them work. */
-    private static final long MOST_OBJECTS = 65_535;
+    private static final long MAX_OBJECTS = 65_535;
 
     private CapacityRules() {}
 
@@ -31,8 +31,8 @@ final class CapacityRules {
                     "bridges",
                     load + " need a heap of at least " + ((required >> 20) + 1) + " MB, but it has "
                             + (budget.heapBytes() >> 20) + " MB" + remedy + ", or raise -Xmx");
-        } else if (Math.max(partitions, connections) > MOST_OBJECTS) {
-            findings.refuse("bridges", load + " exceed the maximum of " + MOST_OBJECTS + " each" + remedy);
+        } else if (Math.max(partitions, connections) > MAX_OBJECTS) {
+            findings.refuse("bridges", load + " exceed the maximum of " + MAX_OBJECTS + " each" + remedy);
         }
     }
 

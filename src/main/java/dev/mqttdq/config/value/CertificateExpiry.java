@@ -22,11 +22,11 @@ public record CertificateExpiry(String section, Role role, String subject, Insta
         CA("the CA certificate", "install its successor"),
         SERVER("the server's certificate", "have the broker's operator renew it");
 
-        private final String called;
+        private final String displayName;
         private final String advice;
 
-        Role(String called, String advice) {
-            this.called = called;
+        Role(String displayName, String advice) {
+            this.displayName = displayName;
             this.advice = advice;
         }
     }
@@ -50,7 +50,7 @@ public record CertificateExpiry(String section, Role role, String subject, Insta
         return "%s: %s '%s' %s at %s; %s"
                 .formatted(
                         section,
-                        role.called,
+                        role.displayName,
                         subject,
                         now.isAfter(notAfter) ? "expired" : "expires",
                         notAfter.truncatedTo(ChronoUnit.SECONDS),

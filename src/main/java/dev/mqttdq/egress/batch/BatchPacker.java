@@ -85,7 +85,7 @@ final class BatchPacker {
     private double ratio = 0.25;
 
     private long number;
-    private int turn;
+    private int rotation;
 
     /** The time since which messages have been waiting. */
     private long waitingSince;
@@ -177,7 +177,7 @@ final class BatchPacker {
                 ready.stream().filter(StreamCursor::mustSendAlone).toList();
         return alone.isEmpty() || (othersFirst && alone.size() < ready.size())
                 ? null
-                : alone.get(Math.floorMod(turn, alone.size()));
+                : alone.get(Math.floorMod(rotation, alone.size()));
     }
 
     /** The number of the last batch. */
@@ -262,7 +262,7 @@ final class BatchPacker {
                 return null;
             } else {
                 packed.sections.forEach(section -> section.cursor().sent(section));
-                turn++;
+                rotation++;
                 return packed;
             }
         }
@@ -285,7 +285,7 @@ final class BatchPacker {
         List<Share> shares = from.stream().map(Share::new).toList();
         Deque<Share> open = new ArrayDeque<>();
         IntStream.range(0, shares.size())
-                .forEach(index -> open.add(shares.get(Math.floorMod(turn + index, shares.size()))));
+                .forEach(index -> open.add(shares.get(Math.floorMod(rotation + index, shares.size()))));
         long weight = 0;
         int count = 0;
         while (!open.isEmpty() && count < maxMessages) {

@@ -42,7 +42,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
     private static final int MAX_UNSETTLED = 128;
 
     /** Compressing takes milliseconds, and other connections share the thread. */
-    private static final int MAX_BATCHES_PER_TURN = 2;
+    private static final int MAX_BATCHES_PER_ITERATION = 2;
 
     /** The fixed header, packet ID and properties of a PUBLISH, with room for a topic alias. */
     private static final int PACKET_OVERHEAD = 16;
@@ -97,12 +97,12 @@ public final class BatchSender extends Sender<BatchDelivery> {
             return;
         }
         if (!refusals.parked().isEmpty() && refusals.suspect() == null) {
-            StreamCursor due = turns.nextRetry(this, canAffordHangUp() ? refusals.parked() : Map.of(), now());
+            StreamCursor due = retrySlots.nextRetry(this, canAffordHangUp() ? refusals.parked() : Map.of(), now());
             if (due != null) {
                 refusals.retry(due);
             }
         }
-        for (int sent = 0; sent < MAX_BATCHES_PER_TURN; sent++) {
+        for (int sent = 0; sent < MAX_BATCHES_PER_ITERATION; sent++) {
             packer.collect(refusals::isParked);
             if (!sendNext(connection)) {
                 return;
@@ -331,7 +331,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
         if (conflicts.observe(receipt, packer.cursors(), now())) {
             context.sending().batches().accept(BatchStats.CONFLICT);
         }
-        for (Receipt.Entry entry : receipt.streams()) {
+        for (Receipt.StreamReport entry : receipt.streams()) {
             for (StreamCursor cursor : packer.cursors()) {
                 if (entry.stored() != null && cursor.isAt(entry.id()) && cursor.confirm(entry.stored())) {
                     receiverResponded(watch);
@@ -385,7 +385,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
                 single.cursor().missed(single, oldest.batch().payload().length);
         outcomes().countRetries(Reason.OTHER, inflightMessages());
         if (message.skipped(settings.hangUpTimeout(), watch.resends(), now())) {
-            drop(oldest, DropReason.HUNG_UP, watch.singledOut(message).text());
+            drop(oldest, DropReason.HUNG_UP, watch.isolatedProblem(message).text());
             single.cursor().clearUnconfirmed();
         }
         maxUnsettled = 1;
@@ -404,7 +404,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
     }
 
     /** Halves a batch that the receiver cannot unpack, and dead-letters a single message. */
-    private void handleRefusal(Receipt.Entry entry, ReceiptWatch watch) {
+    private void handleRefusal(Receipt.StreamReport entry, ReceiptWatch watch) {
         Receipt.Refusal refusal = entry.refused();
         if (refusal == null) {
             return;
@@ -428,7 +428,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
         }
     }
 
-    private boolean isGapInSettled(Receipt.Entry entry) {
+    private boolean isGapInSettled(Receipt.StreamReport entry) {
         Long number = entry.gap();
         long firstUnsettled = unsettled.isEmpty()
                 ? packer.number() + 1
@@ -439,7 +439,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
                 && packer.cursors().stream().anyMatch(cursor -> cursor.isAt(entry.id()));
     }
 
-    private Stream<BatchHeader.Section> gapsInUnsettled(Receipt.Entry entry) {
+    private Stream<BatchHeader.Section> gapsInUnsettled(Receipt.StreamReport entry) {
         return unsettled.stream()
                 .map(BatchDelivery::batch)
                 .filter(batch -> Objects.equals(entry.gap(), batch.number()))
@@ -482,9 +482,9 @@ public final class BatchSender extends Sender<BatchDelivery> {
     public @Nullable DeliveryProblem problem() {
         if (receipts != null) {
             DeliveryProblem missing = unconfirmed()
-                    .filter(UnconfirmedMessage::isSingledOut)
+                    .filter(UnconfirmedMessage::isIsolated)
                     .findFirst()
-                    .map(receipts::singledOut)
+                    .map(receipts::isolatedProblem)
                     .orElse(receipts.problem());
             if (missing != null) {
                 return missing;

@@ -160,7 +160,7 @@ final class ReceiptWatch {
     }
 
     /** The problem of a message that gets no receipt although others do. */
-    DeliveryProblem singledOut(UnconfirmedMessage message) {
+    DeliveryProblem isolatedProblem(UnconfirmedMessage message) {
         return new DeliveryProblem(
                 DeliveryProblem.Cause.NO_RECEIPTS,
                 "no receipt on " + Printable.of(topic) + " for one message of " + message.batchBytes()

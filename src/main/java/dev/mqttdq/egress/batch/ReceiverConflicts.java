@@ -68,7 +68,7 @@ final class ReceiverConflicts {
         return true;
     }
 
-    private boolean confirmsLaterMessage(Receipt.Entry entry, List<StreamCursor> cursors) {
+    private boolean confirmsLaterMessage(Receipt.StreamReport entry, List<StreamCursor> cursors) {
         PositionRange stored = entry.stored();
         return stored != null
                 && stored.last() > sentBefore.getOrDefault(entry.id(), -1L)

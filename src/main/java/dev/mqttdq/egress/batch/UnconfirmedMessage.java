@@ -19,7 +19,7 @@ final class UnconfirmedMessage {
 
     private long firstSkipNanos;
     private int attempts;
-    private boolean singledOut;
+    private boolean isolated;
     private long resumeAtNanos;
 
     UnconfirmedMessage(long offset, int batchBytes) {
@@ -39,7 +39,7 @@ final class UnconfirmedMessage {
     void timedOut(long othersResumeAtNanos, BackOff delays) {
         skips = 0;
         resumeAtNanos =
-                othersResumeAtNanos + delays.after(singledOut ? ++attempts : 1).toNanos();
+                othersResumeAtNanos + delays.after(isolated ? ++attempts : 1).toNanos();
     }
 
     /** The receiver has responded to a later batch, but not to this one. Returns whether the timeout has expired. */
@@ -47,7 +47,7 @@ final class UnconfirmedMessage {
         if (skips++ == 0) {
             firstSkipNanos = nowNanos;
         }
-        singledOut = true;
+        isolated = true;
         // It is probably large, so the delay quadruples.
         long delay = delays.after(2 * attempts++ + 1).toNanos();
         long remaining = firstSkipNanos + timeout.toNanos() - nowNanos;
@@ -57,7 +57,7 @@ final class UnconfirmedMessage {
 
     /** The receiver has responded, so only this message's own back-off still applies. */
     void receiverResponded(long nowNanos) {
-        if (!singledOut) {
+        if (!isolated) {
             resumeAtNanos = nowNanos;
         }
     }
@@ -67,7 +67,7 @@ final class UnconfirmedMessage {
     }
 
     /** Whether the receiver works, but not for this message. */
-    boolean isSingledOut() {
-        return singledOut;
+    boolean isIsolated() {
+        return isolated;
     }
 }

@@ -66,7 +66,7 @@ final class ParkedTopics {
     private final Set<Parked> due = new LinkedHashSet<>();
 
     /** Topics that have hung up, and resume only when their key is run. */
-    private final Map<Runnable, HangUp> awaitingTurn = new LinkedHashMap<>();
+    private final Map<Runnable, HangUp> awaitingSlot = new LinkedHashMap<>();
 
     /** Topics that have only deferred messages left. */
     private final Set<Parked> recallable = new LinkedHashSet<>();
@@ -117,15 +117,15 @@ final class ParkedTopics {
         return parked.containsKey(topic);
     }
 
-    Map<Runnable, HangUp> awaitingTurn() {
-        return awaitingTurn;
+    Map<Runnable, HangUp> awaitingSlot() {
+        return awaitingSlot;
     }
 
-    /** The topic's next message needs a new turn. */
-    void endTurn(String topic) {
+    /** The topic's next message needs a new retry slot. */
+    void endSlot(String topic) {
         Parked blocked = parked.get(topic);
         if (blocked != null) {
-            blocked.hasTurn = false;
+            blocked.hasSlot = false;
             blocked.endRound();
         }
     }
@@ -286,7 +286,7 @@ final class ParkedTopics {
         ready.clear();
         parked.clear();
         due.clear();
-        awaitingTurn.clear();
+        awaitingSlot.clear();
         replayed.clear();
         recallable.clear();
         parkedCount = 0;
@@ -311,8 +311,8 @@ final class ParkedTopics {
         /** All messages of the topic from this offset on are deferred. */
         private long deferredFrom = NOT_DEFERRED;
 
-        private final Runnable turn = this::takeTurn;
-        private boolean hasTurn;
+        private final Runnable slot = this::useSlot;
+        private boolean hasSlot;
         private boolean awaitsFormer;
         private int round;
         private int batch = 1;
@@ -429,17 +429,17 @@ final class ParkedTopics {
                 parked.remove(topic);
             } else if (nanos > 0) {
                 delay(Duration.ofNanos(nanos));
-            } else if (hangUp != null && !hasTurn) {
-                awaitingTurn.put(turn, hangUp);
+            } else if (hangUp != null && !hasSlot) {
+                awaitingSlot.put(slot, hangUp);
             } else {
                 due.add(this);
                 fetchDue();
             }
         }
 
-        private void takeTurn() {
-            awaitingTurn.remove(turn);
-            hasTurn = true;
+        private void useSlot() {
+            awaitingSlot.remove(slot);
+            hasSlot = true;
             resume();
         }
 

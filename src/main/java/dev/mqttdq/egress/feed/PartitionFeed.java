@@ -248,7 +248,7 @@ public final class PartitionFeed {
     /** Call it before the message's delivery completes. */
     public void hungUp(StoredMessage message, HangUp hangUp) {
         attempts.hangUps().put(message.message().topic(), hangUp);
-        parked.endTurn(message.message().topic());
+        parked.endSlot(message.message().topic());
     }
 
     /** Whether the message is a suspect whose topic has not hung up. */
@@ -271,9 +271,9 @@ public final class PartitionFeed {
         return attempts.hangUps().values();
     }
 
-    /** The parked topics that wait for the {@code RetryTurns}. Running a key resumes its topic. */
-    public Map<Runnable, HangUp> awaitingTurn() {
-        return parked.awaitingTurn();
+    /** The parked topics that wait for the {@code RetrySlots}. Running a key resumes its topic. */
+    public Map<Runnable, HangUp> awaitingSlot() {
+        return parked.awaitingSlot();
     }
 
     public AttemptHistory.Failures failures(StoredMessage message) {

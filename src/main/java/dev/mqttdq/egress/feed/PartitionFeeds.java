@@ -16,7 +16,7 @@ public final class PartitionFeeds {
 
     private final List<Source> sources;
     private List<PartitionFeed> feeds;
-    private int turn;
+    private int nextIndex;
 
     public PartitionFeeds(List<Source> partitions, Function<PartitionQueue, PartitionFeed> factory) {
         sources = new ArrayList<>(partitions);
@@ -32,7 +32,7 @@ public final class PartitionFeeds {
             if (sources.get(index).isDeleted.getAsBoolean()) {
                 sources.remove(index);
                 remaining.remove(index).close();
-                turn = 0;
+                nextIndex = 0;
             }
         }
         feeds = List.copyOf(remaining);
@@ -44,9 +44,9 @@ public final class PartitionFeeds {
         return feeds;
     }
 
-    public PartitionFeed nextInTurn() {
-        PartitionFeed feed = feeds.get(turn);
-        turn = (turn + 1) % feeds.size();
+    public PartitionFeed nextRoundRobin() {
+        PartitionFeed feed = feeds.get(nextIndex);
+        nextIndex = (nextIndex + 1) % feeds.size();
         return feed;
     }
 

@@ -45,7 +45,9 @@ public final class InflightWindow {
     public void add(OutboundPublish publish) {
         Assert.state(hasRoom(), "the in-flight window is exceeded");
         messages++;
-        qos2 += publish.qos() == Qos.EXACTLY_ONCE ? 1 : 0;
+        if (publish.qos() == Qos.EXACTLY_ONCE) {
+            qos2++;
+        }
     }
 
     public void qos0Written() {
@@ -62,9 +64,13 @@ public final class InflightWindow {
     public void remove(OutboundPublish publish, boolean written) {
         Assert.state(messages > 0, "a message leaves an empty in-flight window");
         messages--;
-        writtenQos0 -= written ? 1 : 0;
+        if (written) {
+            writtenQos0--;
+        }
         completedInPeriod++;
-        qos2 -= publish.qos() == Qos.EXACTLY_ONCE ? 1 : 0;
+        if (publish.qos() == Qos.EXACTLY_ONCE) {
+            qos2--;
+        }
     }
 
     public int capacity() {

@@ -45,7 +45,7 @@ public final class HangUpEvidence {
 
     private final String bridge;
     private final BackOff delays;
-    private final RetryTurns turns;
+    private final RetrySlots retrySlots;
 
     // The clock of the timeouts. A volatile field lets a healthy bridge skip the lock.
     private volatile boolean clockStopped;
@@ -70,14 +70,14 @@ public final class HangUpEvidence {
     public HangUpEvidence(String bridge, BackOff delays, long now) {
         this.bridge = bridge;
         this.delays = delays;
-        turns = new RetryTurns(now);
+        retrySlots = new RetrySlots(now);
         recoveredAtNanos = now - MINUTE_NANOS;
         unstableAtNanos = recoveredAtNanos;
         acceptedAtNanos = now;
     }
 
-    public RetryTurns turns() {
-        return turns;
+    public RetrySlots retrySlots() {
+        return retrySlots;
     }
 
     /** Call it at the end of each accepted connection, before {@link #hungUp}. */
@@ -96,7 +96,7 @@ public final class HangUpEvidence {
         if (cutWhileIdle && !cause.isBrokerFault()) {
             unstableAtNanos = now;
             // The link fails without any message, so a retry has its best chance at the start of the next connection.
-            turns.release(now);
+            retrySlots.release(now);
         }
     }
 
@@ -114,7 +114,7 @@ public final class HangUpEvidence {
         outage(now);
         startClock(now);
         // An operator may have deleted a poison message meanwhile.
-        turns.release(now);
+        retrySlots.release(now);
     }
 
     private void startClock(long at) {
@@ -143,7 +143,7 @@ public final class HangUpEvidence {
                 : earlier.evidence();
         evidence = evidence.plus(byRemote, earlier != null && earlier.byRemote(), clock);
         longestAttemptNanos =
-                Math.max(turns.parkedTopics() == 0 ? 0 : longestAttemptNanos, now - attempt.sentAtNanos());
+                Math.max(retrySlots.parkedTopics() == 0 ? 0 : longestAttemptNanos, now - attempt.sentAtNanos());
         long untilTimeout = byRemote ? nanosUntilTimeout(evidence, timeout, keepsDeadLetters, now) : Long.MAX_VALUE;
         if (untilTimeout <= 0) {
             timeoutsInARow++;
@@ -158,7 +158,7 @@ public final class HangUpEvidence {
         HangUp hangUp =
                 new HangUp(attempt.offset(), count, evidence, now, retryAt, byRemote, describe(attempt.publish()));
         lastHangUp = hangUp;
-        turns.hungUp(earlier, now);
+        retrySlots.hungUp(earlier, now);
         log.debug("{}: {} ({})", bridge, hangUp, attempt.cause().getMessage());
         return hangUp;
     }
@@ -167,7 +167,7 @@ public final class HangUpEvidence {
     private long nanosUntilTimeout(HangUp.Evidence evidence, Duration timeout, boolean keepsDeadLetters, long now) {
         // Without dead letters a wrong guess destroys a message, so the remote must accept others if there are any.
         boolean onlyFailure =
-                timeoutsInARow == 0 && (acceptedAtNanos - evidence.firstNanos() > 0 || turns.parkedTopics() <= 1);
+                timeoutsInARow == 0 && (acceptedAtNanos - evidence.firstNanos() > 0 || retrySlots.parkedTopics() <= 1);
         if (timeout.isZero() || !(keepsDeadLetters || onlyFailure)) {
             return Long.MAX_VALUE;
         }
@@ -203,22 +203,22 @@ public final class HangUpEvidence {
                 acceptedAtNanos = sentAtNanos;
                 if (timeoutsInARow > 0) {
                     // Other timeouts have only waited for this acknowledgement.
-                    turns.endBackOff(sentAtNanos);
+                    retrySlots.endBackOff(sentAtNanos);
                 }
                 timeoutsInARow = 0;
-                turns.accepted();
+                retrySlots.accepted();
             }
         }
     }
 
     /** The remote has acknowledged a retry. That is a <em>recovery</em> if it was the very message that had hung up. */
     public synchronized void retryAccepted(HangUp hangUp, long offset, long now) {
-        turns.endTurn(now);
+        retrySlots.endSlot(now);
         if (hangUp.byRemote() && hangUp.offset() == offset) {
             log.debug("{}: the remote has accepted a message after a hang-up; releasing the parked topics", bridge);
             recoveredAtNanos = now;
             unstableAtNanos = now;
-            turns.release(now);
+            retrySlots.release(now);
         }
     }
 }

@@ -9,7 +9,9 @@ import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
 
-/** One attempt to send one stored message. */
+/**
+ * One attempt to send one stored message. Belongs to the connector's loop.
+ */
 public final class Delivery extends Transmission {
 
     private final MessageSender sender;

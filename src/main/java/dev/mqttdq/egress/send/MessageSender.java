@@ -28,13 +28,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends each message as a packet of its own. Messages that the {@code ClosePolicy} suspects are sent one at a time.
- * A suspect that is alone at a close parks its topic, and is retried alone in its turn.
+ * A suspect that is alone at a close parks its topic, and is retried alone in a retry slot. Belongs to the connector's loop.
  */
 public final class MessageSender extends Sender<Delivery> {
 
     private static final Logger log = LoggerFactory.getLogger(MessageSender.class);
 
-    private static final long TURN_CHECK_NANOS = Duration.ofMillis(250).toNanos();
+    private static final long SLOT_CHECK_NANOS = Duration.ofMillis(250).toNanos();
 
     /** A short restriction is over before anyone needs to know. */
     private static final long RESTRICTION_VISIBLE_NANOS = Duration.ofSeconds(5).toNanos();
@@ -52,11 +52,11 @@ public final class MessageSender extends Sender<Delivery> {
     private boolean interruptedAmongOthers;
 
     private boolean connected;
-    private long nextTurnCheckNanos;
+    private long nextSlotCheckNanos;
 
     public MessageSender(Parts parts, BridgeSettings settings) {
         super(parts, settings);
-        nextTurnCheckNanos = now();
+        nextSlotCheckNanos = now();
     }
 
     @Override
@@ -102,16 +102,16 @@ public final class MessageSender extends Sender<Delivery> {
     }
 
     private void resumeParkedTopic() {
-        if (now() - nextTurnCheckNanos < 0) {
+        if (now() - nextSlotCheckNanos < 0) {
             return;
         }
-        nextTurnCheckNanos = now() + TURN_CHECK_NANOS;
+        nextSlotCheckNanos = now() + SLOT_CHECK_NANOS;
         Map<Runnable, HangUp> parked = new LinkedHashMap<>();
-        // A turn that cannot be used now would add to a later one.
-        if (!isRestricted() && feeds.any(feed -> !feed.awaitingTurn().isEmpty()) && canAffordHangUp()) {
-            feeds.forEach(feed -> parked.putAll(feed.awaitingTurn()));
+        // A slot that cannot be used now would add to a later one.
+        if (!isRestricted() && feeds.any(feed -> !feed.awaitingSlot().isEmpty()) && canAffordHangUp()) {
+            feeds.forEach(feed -> parked.putAll(feed.awaitingSlot()));
         }
-        Runnable resume = turns.nextRetry(this, parked, now());
+        Runnable resume = retrySlots.nextRetry(this, parked, now());
         if (resume != null) {
             resume.run();
         }
@@ -206,7 +206,7 @@ public final class MessageSender extends Sender<Delivery> {
                 && inflight.size() < limit
                 && flow.hasRoom(now)
                 && emptyFeeds < feeds.all().size()) {
-            PartitionFeed feed = feeds.nextInTurn();
+            PartitionFeed feed = feeds.nextRoundRobin();
             boolean eligible = !onlySuspects || feed.hasSuspects();
             emptyFeeds = eligible && takeNext(feed, connection, deliveries, now) ? 0 : emptyFeeds + 1;
         }
@@ -300,7 +300,7 @@ public final class MessageSender extends Sender<Delivery> {
                 hangUps.retryAccepted(ended, retry.message.offset(), now());
             }
             retry = null;
-            nextTurnCheckNanos = now();
+            nextSlotCheckNanos = now();
         }
     }
 }

@@ -9,7 +9,7 @@ import org.springframework.messaging.Message;
 
 /**
  * The end of a bridge's outbound flow, which starts a batch of deliveries. Their results are asynchronous, so it neither blocks nor
- * replies.
+ * replies. It has no state, and runs on the sending connector's loop.
  */
 public final class RemotePublisher extends AbstractReplyProducingMessageHandler {
 

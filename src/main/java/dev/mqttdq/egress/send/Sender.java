@@ -16,7 +16,7 @@ import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.RetryPolicy;
-import dev.mqttdq.egress.retry.RetryTurns;
+import dev.mqttdq.egress.retry.RetrySlots;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
@@ -80,7 +80,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
     protected final LinkShare link;
     protected final FlowControl flow;
     protected final HangUpEvidence hangUps;
-    protected final RetryTurns turns;
+    protected final RetrySlots retrySlots;
     private final Owner owner;
     private final AckTimeout ackTimeout;
     private final BackOff retryDelays;
@@ -110,7 +110,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
         context = parts.context();
         loop = parts.loop();
         hangUps = context.hangUps();
-        turns = hangUps.turns();
+        retrySlots = hangUps.retrySlots();
         feeds = parts.feeds();
         pump = parts.pump();
         owner = parts.owner();
@@ -199,7 +199,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     @Override
     public final boolean hasFewParkedTopics() {
-        return turns.parkedTopics() < FEW_PARKED_TOPICS;
+        return retrySlots.parkedTopics() < FEW_PARKED_TOPICS;
     }
 
     @Override
@@ -222,7 +222,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
     /** Updates the retry pacing and the status. Call it periodically, and after a disconnect. */
     public final void sampleHangUps() {
         Collection<HangUp> parked = parkedHangUps();
-        turns.countParked(parked.size() - parkedTopics);
+        retrySlots.countParked(parked.size() - parkedTopics);
         parkedTopics = parked.size();
         hangUpProblem = parked.stream()
                 .max(Comparator.comparingLong(HangUp::lastNanos))
@@ -243,7 +243,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
     public void reconfigure(BridgeSettings settings) {
         this.settings = settings;
         reconfigured = true;
-        turns.release(now());
+        retrySlots.release(now());
         feeds.forEach(PartitionFeed::settingsChanged);
     }
 
@@ -257,7 +257,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
         if (retryFailed) {
             // On a slow link, reconnecting could use up the time that is meant for the other topics.
             retryFailed = false;
-            turns.postpone(now());
+            retrySlots.postpone(now());
         }
     }
 
@@ -265,7 +265,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
     @Override
     public final InFlight interrupted(RemoteException reason) {
         hangUps.closed(reason, now());
-        turns.leave(this);
+        retrySlots.leave(this);
         reconfigured = false;
         outcomes.countRetries(
                 reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, inflightMessages());

@@ -46,7 +46,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
     private final String receiver;
 
     /** The waiting entries by batch topic, then by stream and kind. */
-    private final Map<String, Map<String, Receipt.Entry>> pending = new LinkedHashMap<>();
+    private final Map<String, Map<String, Receipt.StreamReport>> pending = new LinkedHashMap<>();
 
     private int pendingEntries;
     private @Nullable PublishingConnection connection;
@@ -74,13 +74,15 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
         RenewedFiles.watch(source, runtime, session::reconnect);
     }
 
-    void add(String batchTopic, Receipt.Entry entry) {
+    void add(String batchTopic, Receipt.StreamReport entry) {
         if (pendingEntries < 2 * StreamPositions.MAX_STREAMS) {
             pendingEntries += pending.containsKey(batchTopic) ? 0 : batchTopic.length() / CHARS_PER_ENTRY;
-            Map<String, Receipt.Entry> ofTopic = pending.computeIfAbsent(batchTopic, any -> new LinkedHashMap<>());
+            Map<String, Receipt.StreamReport> ofTopic = pending.computeIfAbsent(batchTopic, any -> new LinkedHashMap<>());
             // One refusal for each topic, whose cause would otherwise make the receipt too large.
             String kind = entry.refused() != null ? " refused" : entry.id() + (entry.gap() == null ? "" : " gap");
-            pendingEntries += ofTopic.put(kind, entry) == null ? 1 : 0;
+            if (ofTopic.put(kind, entry) == null) {
+                pendingEntries++;
+            }
         }
     }
 
@@ -92,7 +94,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
         PublishingConnection open = connection;
         while (open != null && inflight < MAX_INFLIGHT && !pending.isEmpty()) {
             String batchTopic = pending.keySet().iterator().next();
-            List<Receipt.Entry> entries = List.copyOf(
+            List<Receipt.StreamReport> entries = List.copyOf(
                     Objects.requireNonNull(pending.remove(batchTopic)).values());
             pendingEntries -= entries.size() + batchTopic.length() / CHARS_PER_ENTRY;
             for (int from = 0; from < entries.size(); from += Receipt.MAX_ENTRIES) {

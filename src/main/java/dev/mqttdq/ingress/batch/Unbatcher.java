@@ -236,7 +236,7 @@ public final class Unbatcher {
         private final List<List<Append>> appends = target.partitions().stream()
                 .<List<Append>>map(partition -> new ArrayList<>())
                 .toList();
-        private final List<Map.Entry<String, Receipt.Entry>> replies = new ArrayList<>();
+        private final List<Map.Entry<String, Receipt.StreamReport>> replies = new ArrayList<>();
 
         /** Writes that are not durable yet, plus one until all have been started. */
         private final AtomicInteger writes = new AtomicInteger(1);
@@ -289,7 +289,7 @@ public final class Unbatcher {
                 BatchHeader.Section first = header.streams().get(0);
                 Receipt.Refusal refusal = new Receipt.Refusal(
                         header.number(), first.positions().get(0).first(), cause);
-                replies.add(Map.entry(topic, new Receipt.Entry(first.id(), null, null, refusal)));
+                replies.add(Map.entry(topic, new Receipt.StreamReport(first.id(), null, null, refusal)));
             }
         }
 
@@ -315,12 +315,12 @@ public final class Unbatcher {
                 if (taken > 0) {
                     PositionRange stored = stream.add(taken == unpacked.size() ? section : section.first(taken));
                     if (confirms(header)) {
-                        replies.add(Map.entry(topic, new Receipt.Entry(section.id(), stored, null)));
+                        replies.add(Map.entry(topic, new Receipt.StreamReport(section.id(), stored, null)));
                     }
                 }
                 if (taken < unpacked.size()) {
                     discarded += unpacked.size() - taken;
-                    replies.add(Map.entry(topic, new Receipt.Entry(section.id(), null, header.number())));
+                    replies.add(Map.entry(topic, new Receipt.StreamReport(section.id(), null, header.number())));
                     if (continues) {
                         target.monitor().receiptsWithheld(topic);
                     } else if (stream.ignoresGapReports()) {

@@ -89,7 +89,7 @@ final class EarlierFilters {
                 log.warn(
                         "{}: {} refused to unsubscribe {}: {}",
                         subscription.bridge(),
-                        subscription.source().called(),
+                        subscription.source().displayName(),
                         Printable.of(String.join(", ", filters)),
                         refusal.getMessage());
             }

@@ -333,6 +333,6 @@ final class FilterSubscriber {
     }
 
     private String broker() {
-        return subscription.source().called();
+        return subscription.source().displayName();
     }
 }

@@ -106,7 +106,7 @@ public final class RetainedReplay {
                 log.warn(
                         "{}: cannot restore retained messages: {} refuses {}; check its ACL rules",
                         subscription.bridge(),
-                        subscription.source().called(),
+                        subscription.source().displayName(),
                         Printable.of(filter.value()));
             }
             unanswered.decrementAndGet();

@@ -100,7 +100,7 @@ public final class SessionCleanup {
                                 if (refusal != null) {
                                     log.warn(
                                             "{} refused to unsubscribe {} of a removed bridge: {}",
-                                            broker.called(),
+                                            broker.displayName(),
                                             Printable.of(String.join(", ", filters)),
                                             refusal.getMessage());
                                 }

@@ -58,7 +58,7 @@ final class SessionDrain {
                 .toList();
         round.connection().unsubscribe(filters, round.<@Nullable RemoteException>onResponse(refusal -> {
             if (refusal != null) {
-                String problem = subscription.source().called() + " refused to unsubscribe: " + refusal.getMessage();
+                String problem = subscription.source().displayName() + " refused to unsubscribe: " + refusal.getMessage();
                 round.retry(problem, BackOff.STEADY, () -> unsubscribe(round, true));
                 return;
             }

@@ -255,7 +255,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         log.info(
                 "{}: drained and ended the session at {}",
                 subscription.bridge(),
-                subscription.source().called());
+                subscription.source().displayName());
     }
 
     private void transitionTo(SessionPhase next) {

@@ -55,9 +55,9 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     private final PoisonMessages poison;
 
     /** The {@link PublishBudget} bounds it. */
-    private final Deque<Entry> waiting = new ArrayDeque<>();
+    private final Deque<ForwardedMessage> waiting = new ArrayDeque<>();
 
-    private final Set<Entry> inFlight = new LinkedHashSet<>();
+    private final Set<ForwardedMessage> inFlight = new LinkedHashSet<>();
     private volatile @Nullable PublishingConnection connection;
     private int window;
 
@@ -69,7 +69,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     /** Guarded by this, so that no batch reaches the loop after its last task. */
     private boolean closed;
 
-    private static final class Entry {
+    private static final class ForwardedMessage {
 
         final InboundPublish received;
         final BatchResult result;
@@ -77,7 +77,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         boolean suspect;
         int closesAlone;
 
-        Entry(InboundPublish received, BatchResult result, int index) {
+        ForwardedMessage(InboundPublish received, BatchResult result, int index) {
             this.received = received;
             this.result = result;
             this.index = index;
@@ -153,7 +153,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         BatchResult result = new BatchResult(publishes.size());
         loop.execute(() -> {
             for (int i = 0; i < publishes.size(); i++) {
-                Entry entry = new Entry(publishes.get(i), result, i);
+                ForwardedMessage entry = new ForwardedMessage(publishes.get(i), result, i);
                 entry.suspect = !toPeer && PoisonMessages.hasDisallowedCharacters(entry.received);
                 if (unreachable) {
                     entry.complete(false);
@@ -173,7 +173,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         }
         boolean sentQos0 = false;
         while (!waiting.isEmpty() && hasRoomFor(waiting.element())) {
-            Entry next = waiting.remove();
+            ForwardedMessage next = waiting.remove();
             InboundPublish message = next.received;
             if (poison.contains(message)) {
                 next.complete(false);
@@ -195,14 +195,14 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     }
 
     /** The broker's Receive Maximum does not apply to QoS 0. */
-    private boolean hasRoomFor(Entry next) {
+    private boolean hasRoomFor(ForwardedMessage next) {
         return inFlight.isEmpty()
                 || (!next.suspect
                         && !inFlight.iterator().next().suspect
                         && (inFlight.size() < window || next.received.qos() == Qos.AT_MOST_ONCE));
     }
 
-    private void answered(Entry entry, @Nullable RemoteException refusal) {
+    private void answered(ForwardedMessage entry, @Nullable RemoteException refusal) {
         if (toPeer && refusal != null && refusal.code() > ReasonCodes.FIRST_ERROR) {
             // A peer rejects a message with 0x80. Any other code comes from an older release, which is about to be
             // replaced.
@@ -228,11 +228,11 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     @Override
     public void disconnected(RemoteException reason) {
         connection = null;
-        List<Entry> again = new ArrayList<>(inFlight);
+        List<ForwardedMessage> again = new ArrayList<>(inFlight);
         inFlight.clear();
         Collections.reverse(again);
         boolean mayBePoison = !toPeer && reason.isHangUp();
-        for (Entry entry : again) {
+        for (ForwardedMessage entry : again) {
             entry.suspect |= mayBePoison;
             if (mayBePoison && again.size() == 1 && ++entry.closesAlone >= MAX_CLOSES_ALONE) {
                 poison.add(entry.received);

@@ -136,7 +136,7 @@ public final class PublishBudget {
             return others == 0 || others + upload.claimBytes + headroom <= pool.limitBytes;
         }
 
-        /** A request that only waits for storage keeps its turn. One that waits for other uploads is overtaken. */
+        /** A request that only waits for storage keeps its position. One that waits for other uploads is overtaken. */
         void grantWaiting() {
             if (waiting.isEmpty()) {
                 return;

@@ -51,7 +51,7 @@ public final class PublishQueue {
         void skipped();
     }
 
-    private static final class Entry {
+    private static final class QueuedPublish {
 
         final InboundPublish publish;
         final Reservation memory;
@@ -62,7 +62,7 @@ public final class PublishQueue {
         boolean accepted;
         boolean failed;
 
-        Entry(InboundPublish publish, Reservation memory, long sequence, boolean closesIfRefused) {
+        QueuedPublish(InboundPublish publish, Reservation memory, long sequence, boolean closesIfRefused) {
             this.publish = publish;
             this.memory = memory;
             this.sequence = sequence;
@@ -81,13 +81,13 @@ public final class PublishQueue {
     private final Owner owner;
     private final @Nullable Destination fixed;
     private final Duration maxWait;
-    private final Deque<Entry> waiting = new ArrayDeque<>(1);
+    private final Deque<QueuedPublish> waiting = new ArrayDeque<>(1);
 
     /** The targets that have had batches since none was in flight. */
     private final Map<Destination, PublishTarget> inUse = new LinkedHashMap<>(2);
 
     /** A message in flight whose rejection would close the connection. Later ones wait for its outcome. */
-    private @Nullable Entry barrier;
+    private @Nullable QueuedPublish barrier;
 
     private long nextSequence;
     private long firstOfConnection;
@@ -129,7 +129,7 @@ public final class PublishQueue {
      */
     public List<Destination> routeToCharge(String topic) {
         List<Destination> own = destinations(topic);
-        Entry last = waiting.isEmpty() ? barrier : waiting.getLast();
+        QueuedPublish last = waiting.isEmpty() ? barrier : waiting.getLast();
         if (last == null || last.memory.route().equals(own)) {
             return own;
         }
@@ -147,7 +147,7 @@ public final class PublishQueue {
      * @param closesIfRefused whether the client can only learn of a refusal by a close, and then sends the message again
      */
     public Publication add(InboundPublish publish, Reservation memory, boolean allowed, boolean closesIfRefused) {
-        Entry entry = new Entry(publish, memory, nextSequence++, closesIfRefused);
+        QueuedPublish entry = new QueuedPublish(publish, memory, nextSequence++, closesIfRefused);
         unstored++;
         if (isBehindRefusal(entry)) {
             fail(entry);
@@ -160,7 +160,7 @@ public final class PublishQueue {
         return entry.publication;
     }
 
-    private boolean isBehindRefusal(Entry entry) {
+    private boolean isBehindRefusal(QueuedPublish entry) {
         return entry.sequence > refusedSequence && entry.willBeResent();
     }
 
@@ -195,10 +195,10 @@ public final class PublishQueue {
     }
 
     private void dispatch() {
-        Map<Destination, List<Entry>> batches = new LinkedHashMap<>(2);
+        Map<Destination, List<QueuedPublish>> batches = new LinkedHashMap<>(2);
         Destination unavailable = null;
         while (!waiting.isEmpty()) {
-            Entry next = waiting.element();
+            QueuedPublish next = waiting.element();
             if (isBehindRefusal(next)) {
                 fail(waiting.remove());
                 continue;
@@ -228,7 +228,7 @@ public final class PublishQueue {
         }
     }
 
-    private boolean isBarrier(Entry entry, List<Destination> destinations) {
+    private boolean isBarrier(QueuedPublish entry, List<Destination> destinations) {
         if (!entry.closesIfRefused) {
             return false;
         }
@@ -241,7 +241,7 @@ public final class PublishQueue {
     }
 
     /** A broker decides by topic and size, so it would reject a follower that is no smaller as well. */
-    private boolean waitsForBarrier(Entry next, List<Destination> destinations) {
+    private boolean waitsForBarrier(QueuedPublish next, List<Destination> destinations) {
         return barrier != null
                 && next.willBeResent()
                 && !(destinations.contains(Destination.LOCAL_BROKER)
@@ -249,7 +249,7 @@ public final class PublishQueue {
                         && next.publish.payload().length >= barrier.publish.payload().length);
     }
 
-    private void completeUnrouted(Entry entry) {
+    private void completeUnrouted(QueuedPublish entry) {
         if (routing.isSkipped(entry.publish.topic())) {
             complete(entry, Outcome.ACCEPTED);
             owner.skipped();
@@ -289,7 +289,7 @@ public final class PublishQueue {
         });
     }
 
-    private void store(Destination destination, List<Entry> batch) {
+    private void store(Destination destination, List<QueuedPublish> batch) {
         List<InboundPublish> publishes = new ArrayList<>(batch.size());
         batch.forEach(entry -> publishes.add(owner.prepare(entry.publish, destination)));
         batchesInFlight++;
@@ -299,9 +299,9 @@ public final class PublishQueue {
                 (rejected, failure) -> stored(destination, batch, rejected, failure));
     }
 
-    private void stored(Destination destination, List<Entry> batch, BitSet rejected, @Nullable Throwable failure) {
+    private void stored(Destination destination, List<QueuedPublish> batch, BitSet rejected, @Nullable Throwable failure) {
         for (int i = 0; i < batch.size(); i++) {
-            Entry entry = batch.get(i);
+            QueuedPublish entry = batch.get(i);
             entry.failed |= failure != null;
             entry.accepted |= failure == null && !rejected.get(i);
             entry.destinationsLeft--;
@@ -321,7 +321,7 @@ public final class PublishQueue {
     }
 
     /** Rejecting what one destination has stored would make the client fill that one with duplicates. */
-    private void completeStored(Entry entry, Destination last) {
+    private void completeStored(QueuedPublish entry, Destination last) {
         if (entry.failed) {
             fail(entry);
         } else if (entry.accepted) {
@@ -333,14 +333,14 @@ public final class PublishQueue {
         }
     }
 
-    private void fail(Entry entry) {
+    private void fail(QueuedPublish entry) {
         complete(entry, Outcome.FAILED);
         if (!entry.willBeResent()) {
             owner.notStored(entry.publish.topic(), PublishRefusal.UNAVAILABLE, false);
         }
     }
 
-    private void refuse(Entry entry, PublishRefusal refusal) {
+    private void refuse(QueuedPublish entry, PublishRefusal refusal) {
         boolean closes = entry.closesIfRefused && entry.sequence >= firstOfConnection;
         if (closes) {
             refusedSequence = Math.min(refusedSequence, entry.sequence);
@@ -349,7 +349,7 @@ public final class PublishQueue {
         owner.notStored(entry.publish.topic(), refusal, closes);
     }
 
-    private void complete(Entry entry, Outcome outcome) {
+    private void complete(QueuedPublish entry, Outcome outcome) {
         unstored--;
         entry.publication.complete(outcome);
         entry.memory.release();
@@ -360,7 +360,7 @@ public final class PublishQueue {
 
     /** Drops the waiting messages that the client sends again. */
     public void connectionClosed() {
-        failWaiting(Entry::willBeResent);
+        failWaiting(QueuedPublish::willBeResent);
         firstOfConnection = nextSequence;
         refusedSequence = Long.MAX_VALUE;
         barrier = null;
@@ -371,8 +371,8 @@ public final class PublishQueue {
         failWaiting(entry -> true);
     }
 
-    private void failWaiting(Predicate<Entry> which) {
-        List<Entry> failed = waiting.stream().filter(which).toList();
+    private void failWaiting(Predicate<QueuedPublish> which) {
+        List<QueuedPublish> failed = waiting.stream().filter(which).toList();
         waiting.removeIf(which);
         failed.forEach(this::fail);
     }

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each target one batch for all clients that were read in the same turn of the event loop. Many clients with one
+ * Gives each target one batch for all clients that were read in the same iteration of the event loop. Many clients with one
  * message each then share the hand-over between threads, and the fsync. Confined to the listener's thread.
  */
 public final class SharedBatches {
@@ -43,7 +43,7 @@ public final class SharedBatches {
     }
 
     /** The queue looks its targets up only then, so that hardly any can stop before it gets the batch. */
-    public void flushAfterThisTurn(PublishQueue queue) {
+    public void flushAfterThisIteration(PublishQueue queue) {
         if (due.isEmpty()) {
             loop.execute(this::flushDue);
         }

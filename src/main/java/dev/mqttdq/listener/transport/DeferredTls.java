@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 
 /**
- * Holds a connection's first bytes until it may start its TLS handshake. A silent connection therefore gets no turn,
+ * Holds a connection's first bytes until it may start its TLS handshake. A silent connection therefore gets no permit,
  * and a client that gives up while it waits has cost no handshake. Confined to the connection's event loop.
  */
 public final class DeferredTls extends ByteToMessageDecoder {
@@ -19,17 +19,17 @@ public final class DeferredTls extends ByteToMessageDecoder {
     private static final int MAX_HELD_BYTES = 4096;
 
     private final Supplier<SSLEngine> engines;
-    private final Executor turn;
+    private final Executor permit;
     private final Executor handshakes;
     private boolean queued;
 
     /**
-     * @param turn runs a task on the event loop when it is this connection's turn
+     * @param permit runs a task on the event loop when this connection has its permit
      * @param handshakes runs the cryptography of the handshake
      */
-    public DeferredTls(Supplier<SSLEngine> engines, Executor turn, Executor handshakes) {
+    public DeferredTls(Supplier<SSLEngine> engines, Executor permit, Executor handshakes) {
         this.engines = engines;
-        this.turn = turn;
+        this.permit = permit;
         this.handshakes = handshakes;
     }
 
@@ -40,7 +40,7 @@ public final class DeferredTls extends ByteToMessageDecoder {
         }
         if (!queued) {
             queued = true;
-            turn.execute(() -> start(ctx));
+            permit.execute(() -> start(ctx));
         }
     }
 

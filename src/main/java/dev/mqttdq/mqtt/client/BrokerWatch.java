@@ -58,7 +58,7 @@ final class BrokerWatch implements ConnectionObserver {
     }
 
     private final String key;
-    private final String called;
+    private final String displayName;
     private final LongSupplier nanoTime;
     private final LoginLimit loginLimit;
     private final ConnectThrottle throttle = new ConnectThrottle();
@@ -89,7 +89,7 @@ final class BrokerWatch implements ConnectionObserver {
 
     BrokerWatch(BrokerSettings broker, Network.IoThread ioThread, RandomGenerator random) {
         key = broker.key();
-        called = broker.called();
+        displayName = broker.displayName();
         nanoTime = ioThread::nanoTime;
         loginLimit = new LoginLimit(broker, connections.values(), ioThread, random);
     }
@@ -294,7 +294,7 @@ final class BrokerWatch implements ConnectionObserver {
     private LinkWarning pingWarning() {
         return new LinkWarning(
                 "pings_ignored",
-                called + " does not respond to PINGREQ, so "
+                displayName + " does not respond to PINGREQ, so "
                         + (unconfirmed >= UNCONFIRMED_FOR_QOS_1
                                 ? "QoS 0 messages are published with QoS 1 to confirm them, and idle connections time out"
                                 : "UNSUBSCRIBE confirms QoS 0 messages and keeps the connection alive"),
@@ -305,7 +305,7 @@ final class BrokerWatch implements ConnectionObserver {
         return new LinkWarning(
                 "client_id_substituted",
                 "%s refuses the client ID '%s', so '%s' is used"
-                        .formatted(called, Printable.of(refused), Printable.of(used)),
+                        .formatted(displayName, Printable.of(refused), Printable.of(used)),
                 "No action is needed if the broker forbids dots, as NATS does; otherwise allow the first ID");
     }
 

@@ -66,7 +66,7 @@ final class CloseDiagnosis {
         if (limited && series.stream().allMatch(Close::besideOwnConnect)) {
             return new LinkWarning(
                     "connections_displaced",
-                    broker.called()
+                    broker.displayName()
                             + " allows one connection for these credentials, and several source sessions keep displacing each other",
                     "Set " + broker.key() + ".clientid, so that all bridges subscribe in one session",
                     true);
@@ -79,7 +79,7 @@ final class CloseDiagnosis {
                 ? null
                 : new LinkWarning(
                         LinkWarning.FREQUENT_DISCONNECTS,
-                        "the connection to " + broker.called() + " is unstable: it was " + observed(recent),
+                        "the connection to " + broker.displayName() + " is unstable: it was " + observed(recent),
                         "Check the link, and the broker's log for the client ID '" + Printable.of(clientId) + "'");
     }
 
@@ -112,7 +112,7 @@ final class CloseDiagnosis {
         return new LinkWarning(
                 "idle_timeout",
                 "connections to %s are closed after %d s without traffic, probably by the idle timeout of a proxy, a firewall or the broker"
-                        .formatted(broker.called(), seconds),
+                        .formatted(broker.displayName(), seconds),
                 "Set keepalive_s below %d in %s and its bridges, or raise the timeout. If that does not help, check the broker's log"
                         .formatted(seconds, broker.key()));
     }

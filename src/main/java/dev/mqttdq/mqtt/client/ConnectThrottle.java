@@ -13,7 +13,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One back-off for all users of a remote. While a server has no connection and refuses new ones, they take turns, so that it gets the
+ * One back-off for all users of a remote. While a server has no connection and refuses new ones, only one at a time gets a permit, so that it gets the
  * retries of one client. Thread-safe.
  */
 final class ConnectThrottle {
@@ -33,7 +33,7 @@ final class ConnectThrottle {
         RemoteException cause;
         boolean answered;
         int failures;
-        int mostSockets;
+        int maxSockets;
         long lastFailure;
 
         /** The delay after the last failure; null until a user requests a permit. */
@@ -43,7 +43,7 @@ final class ConnectThrottle {
         @Nullable
         Object trying;
 
-        long turnEnds;
+        long permitEnds;
 
         Outage(RemoteException cause) {
             this.cause = cause;
@@ -77,17 +77,17 @@ final class ConnectThrottle {
         // Attempts that overlap are one failure.
         if (outage.failures == 0 || startedAt - outage.lastFailure >= 0) {
             outage.failures += outage.failures == 0 ? 1 : sockets;
-            outage.mostSockets = sockets;
+            outage.maxSockets = sockets;
             outage.lastFailure = now;
             outage.delay = null;
-        } else if (sockets > outage.mostSockets) {
-            outage.failures += sockets - outage.mostSockets;
-            outage.mostSockets = sockets;
+        } else if (sockets > outage.maxSockets) {
+            outage.failures += sockets - outage.maxSockets;
+            outage.maxSockets = sockets;
         }
     }
 
     /** Returns null if the user may retry now. Either way, it has to {@link #leave} when its attempt ends or it stops. */
-    synchronized @Nullable Wait requestTurn(Object user, ConnectionSettings attempt, BackOff backOff, long now) {
+    synchronized @Nullable Wait requestPermit(Object user, ConnectionSettings attempt, BackOff backOff, long now) {
         Outage outage = outages.get(attempt.server());
         if (outage == null || outage.released.contains(user)) {
             leave(user);
@@ -101,7 +101,7 @@ final class ConnectThrottle {
         if (remaining > 0) {
             return new Wait(Duration.ofNanos(Math.min(remaining, POLL.toNanos())), outage.cause);
         }
-        if (outage.trying != null && now - outage.turnEnds < 0) {
+        if (outage.trying != null && now - outage.permitEnds < 0) {
             return new Wait(POLL, null);
         }
         if (!outage.waiting.iterator().next().equals(user)) {
@@ -109,7 +109,7 @@ final class ConnectThrottle {
         }
         leave(user);
         outage.trying = user;
-        outage.turnEnds = now + attempt.broker().connectTimeout().toNanos();
+        outage.permitEnds = now + attempt.broker().connectTimeout().toNanos();
         return null;
     }
 

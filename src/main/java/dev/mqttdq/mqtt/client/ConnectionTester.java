@@ -266,7 +266,7 @@ public final class ConnectionTester implements ConnectionListener<PublishingConn
             }
         });
         published.get(limitMillis, TimeUnit.MILLISECONDS);
-        return broker.called() + " accepted the message on " + topic
+        return broker.displayName() + " accepted the message on " + topic
                 + (settings.version() == ProtocolVersion.V5
                         ? ""
                         : ", or dropped it silently: only MQTT 5 can report a rejected message");

@@ -104,7 +104,7 @@ final class LoginLimit {
     LinkWarning warning() {
         return new LinkWarning(
                 "single_connection",
-                broker.called()
+                broker.displayName()
                         + " closes a connection when another one with the same credentials opens, so all bridges share one",
                 "No action is needed. To share one connection for good, set " + broker.key() + ".clientid");
     }
@@ -323,7 +323,7 @@ final class LoginLimit {
                 log.info(
                         "{}: {} accepts several connections; the bridges use their own again",
                         broker.key(),
-                        broker.called());
+                        broker.displayName());
                 // Outside the lock, because that connection calls its observer.
                 ioThread.schedule(Duration.ZERO, () -> shared.replace("with separate connections"));
             }

@@ -101,7 +101,7 @@ public final class RenewedFiles {
             if (!rejected) {
                 log.warn(
                         "Not reconnecting to {} with its changed files ({}); replace them",
-                        broker.called(),
+                        broker.displayName(),
                         Causes.deepest(e));
             }
             return false;

@@ -424,7 +424,7 @@ public final class SupervisedConnection {
         ConnectionSettings next = last.with(last.options().withRotation(rotation));
         ConnectThrottle.Wait wait = throttle == null
                 ? null
-                : throttle.requestTurn(this, next, policy.delays(next.broker()), ioThread.nanoTime());
+                : throttle.requestPermit(this, next, policy.delays(next.broker()), ioThread.nanoTime());
         if (wait == null) {
             connect();
             return;
@@ -435,7 +435,9 @@ public final class SupervisedConnection {
             return;
         }
         // The failed attempt of another user stands for this one's.
-        rotation += next.servers().size() > 1 ? 1 : 0;
+        if (next.servers().size() > 1) {
+            rotation++;
+        }
         if (!outageReported) {
             outageReported = true;
             RemoteException reason = new RemoteException(cause.reason(), String.valueOf(cause.getMessage()));

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  */
 final class Arrivals {
 
-    private static final int MOST_TOGETHER = 256 * 1024;
+    private static final int MAX_BATCH_BYTES = 256 * 1024;
 
     private final Consumer<List<InboundPublish>> listener;
     /** Identifiers of QoS 2 whose message is not acknowledged yet. */
@@ -46,11 +46,11 @@ final class Arrivals {
 
     /** Whether the batch should be delivered before more is read. */
     boolean areMany() {
-        return bytes >= MOST_TOGETHER;
+        return bytes >= MAX_BATCH_BYTES;
     }
 
     /** Delivers the batch, and returns whether it had any message. */
-    boolean handOn() {
+    boolean flush() {
         if (together.isEmpty()) {
             return false;
         }

@@ -211,7 +211,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         // The addresses share the connect timeout.
         long timeout = broker.connectTimeout().toMillis() / target.addresses().size();
         ProxyAddress proxy = broker.access().proxy();
-        InetAddress address = settings.inTurn(target.addresses()).get(addressIndex);
+        InetAddress address = settings.rotated(target.addresses()).get(addressIndex);
         services.platform
                 .bootstrap()
                 .group(thread)

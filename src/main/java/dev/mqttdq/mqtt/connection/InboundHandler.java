@@ -15,7 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/** Passes incoming messages on in batches, and stops reading while the {@link ReceiveBudget} is exhausted. */
+/**
+ * Passes incoming messages on in batches, and stops reading while the {@link ReceiveBudget} is exhausted. Belongs to the connection's I/O thread.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class InboundHandler extends SimpleChannelInboundHandler<Object> {
 
@@ -83,7 +85,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
     }
 
     void deliverBatch() {
-        if (arrivals.handOn()) {
+        if (arrivals.flush()) {
             hasDelivered = true;
             updateAutoRead();
         }

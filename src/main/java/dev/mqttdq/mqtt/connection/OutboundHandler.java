@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes packets in batches, matches responses to requests, and tracks how much of the stream the broker has received. QoS 0 has no
  * acknowledgement, but a response to any later packet proves that the broker has read the message. If there is no such packet, a ping
- * provides one, as the {@link ConfirmationSchedule} decides.
+ * provides one, as the {@link ConfirmationSchedule} decides. Belongs to the connection's I/O thread.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class OutboundHandler extends ChannelInboundHandlerAdapter {

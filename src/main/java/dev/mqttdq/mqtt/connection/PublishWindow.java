@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces the broker's limits on everything that one connection publishes: messages and bytes in flight, open QoS 2 exchanges and rates.
- * Messages beyond them wait here, bounded by the windows of their senders. Senders take turns, so a backlog cannot starve an alarm.
+ * Messages beyond them wait here, bounded by the windows of their senders. Senders are served round-robin, so a backlog cannot starve an alarm.
  * Belongs to the connection's I/O thread.
  */
 public final class PublishWindow {
 
     /** One user of the connection. Its messages keep their order. */
     public static final class Sender {
-        private final Deque<Entry> waiting = new ArrayDeque<>();
+        private final Deque<WaitingPublish> waiting = new ArrayDeque<>();
         private int inflight;
 
         public int inflight() {
@@ -45,7 +45,7 @@ public final class PublishWindow {
     private final long maxUnacknowledgedBytes;
     private final long bytesPerSecond;
     /** The senders with waiting messages. */
-    private final Deque<Sender> turns = new ArrayDeque<>();
+    private final Deque<Sender> roundRobin = new ArrayDeque<>();
 
     private final Deque<Runnable> requests = new ArrayDeque<>();
 
@@ -88,11 +88,11 @@ public final class PublishWindow {
             boolean alone,
             Consumer<@Nullable RemoteException> result) {
         if (sender.waiting.isEmpty()) {
-            turns.add(sender);
+            roundRobin.add(sender);
         }
         // Measuring a packet takes time, and most brokers have no byte limits.
         long bytes = bytesPerSecond > 0 || maxUnacknowledgedBytes < Long.MAX_VALUE ? publish.packetSize() : 0;
-        sender.waiting.add(new Entry(sender, publish, exchange, bytes, alone, result));
+        sender.waiting.add(new WaitingPublish(sender, publish, exchange, bytes, alone, result));
         pump();
     }
 
@@ -108,7 +108,7 @@ public final class PublishWindow {
     /** Discards the sender's waiting messages. Those in flight keep their place until the broker responds. */
     void withdraw(Sender sender) {
         sender.waiting.clear();
-        turns.remove(sender);
+        roundRobin.remove(sender);
         pump();
     }
 
@@ -130,9 +130,9 @@ public final class PublishWindow {
             }
             requests.remove().run();
         }
-        while (!rateLimited && !turns.isEmpty()) {
-            Sender sender = turns.element();
-            Entry next = sender.waiting.element();
+        while (!rateLimited && !roundRobin.isEmpty()) {
+            Sender sender = roundRobin.element();
+            WaitingPublish next = sender.waiting.element();
             if (inflight > 0 && (exclusive || next.alone)) {
                 outbound.confirmQos0();
                 return;
@@ -140,10 +140,10 @@ public final class PublishWindow {
             if (!hasRoom(next) || !takePermit(next.bytes)) {
                 return;
             }
-            turns.remove();
+            roundRobin.remove();
             sender.waiting.remove();
             if (!sender.waiting.isEmpty()) {
-                turns.add(sender);
+                roundRobin.add(sender);
             }
             count(next, 1);
             exclusive = next.alone;
@@ -159,7 +159,7 @@ public final class PublishWindow {
     }
 
     /** While its QoS 2 quota is used up, mosquitto acknowledges and drops QoS 1 messages too. */
-    private boolean hasRoom(Entry next) {
+    private boolean hasRoom(WaitingPublish next) {
         return next.publish.qos() == Qos.AT_MOST_ONCE
                 || (unacknowledged < receiveMaximum
                         && qos2 < maxQos2
@@ -189,7 +189,7 @@ public final class PublishWindow {
         return wait == 0;
     }
 
-    private void count(Entry entry, int change) {
+    private void count(WaitingPublish entry, int change) {
         Qos qos = entry.publish.qos();
         inflight += change;
         entry.sender.inflight += change;
@@ -198,7 +198,7 @@ public final class PublishWindow {
         qos2 += qos == Qos.EXACTLY_ONCE ? change : 0;
     }
 
-    private record Entry(
+    private record WaitingPublish(
             Sender sender,
             OutboundPublish publish,
             PublishExchange exchange,

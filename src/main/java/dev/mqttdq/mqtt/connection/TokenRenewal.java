@@ -83,7 +83,7 @@ final class TokenRenewal extends ChannelInboundHandlerAdapter {
             return Login.token(file);
         } catch (IOException e) {
             // It may be in the middle of a replacement. The next connection attempt reports a lasting failure.
-            log.debug("Cannot read the token for {}; keeping the current one", broker.called(), e);
+            log.debug("Cannot read the token for {}; keeping the current one", broker.displayName(), e);
             return null;
         }
     }
@@ -120,10 +120,10 @@ final class TokenRenewal extends ChannelInboundHandlerAdapter {
         boolean success = Packets.reasonCode(message) == 0;
         if (success) {
             accepted = offered;
-            log.debug("Re-authenticated at {}", broker.called());
+            log.debug("Re-authenticated at {}", broker.displayName());
         } else if (!postponed) {
             // Azure IoT Operations reports a temporary failure with "Continue authentication".
-            log.warn("The new token was not yet accepted by {}; retrying", broker.called());
+            log.warn("The new token was not yet accepted by {}; retrying", broker.displayName());
         }
         postponed = !success;
         offered = null;

@@ -39,7 +39,7 @@ public final class TlsClients {
     /** Bounds what former configurations and connection tests leave behind. */
     private static final int MAX_CLIENTS = 256;
 
-    private final Map<Key, Entry> clients = new ConcurrentHashMap<>();
+    private final Map<Key, CachedClient> clients = new ConcurrentHashMap<>();
 
     private final SslBundles bundles;
 
@@ -58,7 +58,7 @@ public final class TlsClients {
         }
     }
 
-    private record Entry(List<Object> contents, TlsClient client) {}
+    private record CachedClient(List<Object> contents, TlsClient client) {}
 
     private record Inspected(SslBundle bundle, List<CertificateExpiry> expiries) {}
 
@@ -76,7 +76,7 @@ public final class TlsClients {
             rejected.remove(key);
             return client;
         } catch (IOException e) {
-            Entry previous = clients.get(key);
+            CachedClient previous = clients.get(key);
             if (previous == null) {
                 throw e;
             }
@@ -117,7 +117,7 @@ public final class TlsClients {
         }
         // Read before the context is built: a file that changes in between then counts as changed next time.
         List<Object> contents = contents(key);
-        Entry entry = clients.get(key);
+        CachedClient entry = clients.get(key);
         if (entry == null || !entry.contents().equals(contents)) {
             TlsClient renewed = withoutSessions(broker);
             // ValidatedBundles checks the renewal of a bundle.
@@ -132,7 +132,7 @@ public final class TlsClients {
             // Connections that start together must share one client, or all but one lose their TLS sessions.
             entry = clients.merge(
                     key,
-                    new Entry(contents, renewed),
+                    new CachedClient(contents, renewed),
                     (present, created) -> present.contents().equals(contents) ? present : created);
         }
         return entry.client();
@@ -171,7 +171,7 @@ public final class TlsClients {
 
     /** Replaces what is known of a server's certificates by the result of a separate handshake. */
     public void observe(BrokerSettings broker, SSLSession session) throws IOException {
-        Entry entry = clients.get(Key.of(broker));
+        CachedClient entry = clients.get(Key.of(broker));
         if (entry != null) {
             entry.client().observe(broker.broker(), session);
         }
@@ -179,7 +179,7 @@ public final class TlsClients {
 
     /** The certificates of the last connection attempts with these settings. Does not block. */
     List<CertificateExpiry> expiries(BrokerSettings broker) {
-        Entry entry = clients.get(Key.of(broker));
+        CachedClient entry = clients.get(Key.of(broker));
         return entry == null ? List.of() : entry.client().expiries();
     }
 

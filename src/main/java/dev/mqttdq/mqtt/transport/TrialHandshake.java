@@ -60,7 +60,7 @@ final class TrialHandshake {
             tcp.setSoTimeout(timeoutMillis);
             failure = refusal(client, tcp, broker);
         } catch (IOException e) {
-            log.debug("Cannot try the renewed certificates of {}, which is unreachable", broker.called(), e);
+            log.debug("Cannot try the renewed certificates of {}, which is unreachable", broker.displayName(), e);
         }
     }
 

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class Consumer {
 
     /** The most messages to read from the disk at a time for one consumer. */
-    static final int MOST_AT_ONCE = 256;
+    static final int MAX_AT_ONCE = 256;
 
     private static final Logger log = LoggerFactory.getLogger(Consumer.class);
 
@@ -34,7 +34,7 @@ public final class Consumer {
     /** Messages whose acknowledgement has timed out. They were redelivered to others, but count against its window until it responds. */
     private final Set<Late> overdue = new HashSet<>();
 
-    private int appetite = MOST_AT_ONCE;
+    private int appetite = MAX_AT_ONCE;
     private boolean refusing;
 
     public Consumer(Subscriber subscriber) {
@@ -85,7 +85,7 @@ public final class Consumer {
         }
         if (answer == Answer.SENT) {
             unanswered.put(delivery.offset(), new Sent(delivery.attempt(), now));
-            appetite = Math.min(2 * appetite, MOST_AT_ONCE);
+            appetite = Math.min(2 * appetite, MAX_AT_ONCE);
         } else if (answer == Answer.NO_ROOM) {
             refusing = true;
             appetite = 1;

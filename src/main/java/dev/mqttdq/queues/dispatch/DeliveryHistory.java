@@ -21,12 +21,12 @@ final class DeliveryHistory {
 
     static final int MOST = 100_000;
 
-    private static final Comparator<Entry> BY_TIME = (one, other) -> Long.signum(one.until() - other.until());
+    private static final Comparator<DeliveryState> BY_TIME = (one, other) -> Long.signum(one.until() - other.until());
 
     /** Oldest entry first. */
-    private final Map<Long, Entry> byOffset = new LinkedHashMap<>();
+    private final Map<Long, DeliveryState> byOffset = new LinkedHashMap<>();
 
-    private final TreeSet<Entry> held = new TreeSet<>(BY_TIME.thenComparing(Entry::offset));
+    private final TreeSet<DeliveryState> held = new TreeSet<>(BY_TIME.thenComparing(DeliveryState::offset));
 
     /** How many held messages each consumer has rejected, which avoids futile searches. */
     private final Map<Consumer, Integer> notFor = new HashMap<>();
@@ -38,33 +38,33 @@ final class DeliveryHistory {
      * @param excluded the consumers that rejected it or could not receive it in this round; each is tried once before the message waits
      * @param until the loop's time at which the next round begins
      */
-    record Entry(long offset, int attempts, Failures failures, Set<Consumer> excluded, long until) {
+    record DeliveryState(long offset, int attempts, Failures failures, Set<Consumer> excluded, long until) {
 
-        Entry {
+        DeliveryState {
             excluded = Set.copyOf(excluded);
         }
 
         /** Creates the entry of a message that any consumer may get: it is new, its consumer disconnected, or its delay has passed. */
-        static Entry dueToAnyone(long offset, int attempts, Failures failures) {
-            return new Entry(offset, attempts, failures, Set.of(), 0);
+        static DeliveryState dueToAnyone(long offset, int attempts, Failures failures) {
+            return new DeliveryState(offset, attempts, failures, Set.of(), 0);
         }
 
         /** Returns the entry after one more failed attempt. */
-        Entry failed(int attempt, Failures now) {
-            return new Entry(offset, attempt, now, excluded, until);
+        DeliveryState failed(int attempt, Failures now) {
+            return new DeliveryState(offset, attempt, now, excluded, until);
         }
 
         /** Returns the entry with one more excluded consumer. Detached ones are dropped. */
-        Entry notFor(Consumer another, Set<Consumer> attached, long until) {
+        DeliveryState notFor(Consumer another, Set<Consumer> attached, long until) {
             Set<Consumer> all = new HashSet<>(excluded);
             all.retainAll(attached);
             all.add(another);
-            return new Entry(offset, attempts, failures, all, until);
+            return new DeliveryState(offset, attempts, failures, all, until);
         }
 
         /** Returns the entry for any consumer, but only after a delay. */
-        Entry heldUntil(long due) {
-            return new Entry(offset, attempts, failures, Set.of(), due);
+        DeliveryState heldUntil(long due) {
+            return new DeliveryState(offset, attempts, failures, Set.of(), due);
         }
     }
 
@@ -100,12 +100,12 @@ final class DeliveryHistory {
     }
 
     /** @param before the attempts to assume for an unknown message */
-    Entry of(long offset, int before) {
-        Entry known = byOffset.get(offset);
-        return known == null ? Entry.dueToAnyone(offset, before, Failures.NONE) : known;
+    DeliveryState of(long offset, int before) {
+        DeliveryState known = byOffset.get(offset);
+        return known == null ? DeliveryState.dueToAnyone(offset, before, Failures.NONE) : known;
     }
 
-    void remember(Entry entry) {
+    void remember(DeliveryState entry) {
         byOffset.put(entry.offset(), entry);
         if (byOffset.size() > MOST) {
             byOffset.remove(byOffset.keySet().iterator().next());
@@ -121,7 +121,7 @@ final class DeliveryHistory {
         return held.size();
     }
 
-    void hold(Entry entry) {
+    void hold(DeliveryState entry) {
         held.add(entry);
         entry.excluded().forEach(consumer -> notFor.merge(consumer, 1, Integer::sum));
     }
@@ -131,7 +131,7 @@ final class DeliveryHistory {
         if (held.size() == notFor.getOrDefault(consumer, 0)) {
             return List.of();
         }
-        List<Entry> found = held.stream()
+        List<DeliveryState> found = held.stream()
                 .filter(entry -> !entry.excluded().contains(consumer))
                 // A consumer that disconnected with this message must not be the next to get it.
                 .filter(entry -> !entry.excluded().isEmpty()
@@ -139,18 +139,18 @@ final class DeliveryHistory {
                 .limit(most)
                 .toList();
         found.forEach(this::letGo);
-        return found.stream().map(Entry::offset).toList();
+        return found.stream().map(DeliveryState::offset).toList();
     }
 
     /** Releases the messages whose delay has passed. */
     List<Long> takeDue(long now) {
         List<Long> due = new ArrayList<>();
         while (!held.isEmpty() && held.first().until() - now <= 0) {
-            Entry first = held.first();
+            DeliveryState first = held.first();
             letGo(first);
             byOffset.computeIfPresent(
                     first.offset(),
-                    (offset, entry) -> Entry.dueToAnyone(
+                    (offset, entry) -> DeliveryState.dueToAnyone(
                             offset, entry.attempts(), entry.failures().waited()));
             due.add(first.offset());
         }
@@ -164,7 +164,7 @@ final class DeliveryHistory {
                 : Optional.of(Duration.ofNanos(Math.max(0, held.first().until() - now)));
     }
 
-    private void letGo(Entry entry) {
+    private void letGo(DeliveryState entry) {
         held.remove(entry);
         entry.excluded()
                 .forEach(consumer -> notFor.computeIfPresent(consumer, (same, count) -> count == 1 ? null : count - 1));

@@ -4,7 +4,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.message.BridgeMessage;
-import dev.mqttdq.queues.dispatch.DeliveryHistory.Entry;
+import dev.mqttdq.queues.dispatch.DeliveryHistory.DeliveryState;
 import dev.mqttdq.queues.dispatch.DeliveryHistory.Failures;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * of a message in flight is kept; each further attempt reads it again.
  *
  * <p>Messages keep their stored order if one consumer acknowledges all of them. A rejected message is offered to each other consumer with
- * room, then delayed, and then alternates with new messages. It therefore blocks no others unless {@link #MOST_HELD} are delayed. A
+ * room, then delayed, and then alternates with new messages. It therefore blocks no others unless {@link #MAX_HELD} are delayed. A
  * message that is too large for every client is delayed in the same way, which does not count as an attempt.
  *
  * <p>A message is duplicated if its consumer disconnects without acknowledging it, or the process ends before the settlement is durable.
@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 public final class Dispatcher {
 
     /** The maximum number of messages that are delayed after a rejection, or for their size. */
-    static final int MOST_HELD = 10_000;
+    static final int MAX_HELD = 10_000;
 
     /** The delay for a message that is too large for every consumer. A new consumer is offered it at once. */
     private static final Duration UNREADABLE_WAIT = Duration.ofSeconds(10);
@@ -120,7 +120,7 @@ public final class Dispatcher {
     public void attach(Consumer consumer) {
         consumers.add(consumer);
         counters.consumers.set(consumers.size());
-        roomMayBe(consumer);
+        checkCapacity(consumer);
     }
 
     /** Removes a consumer, whose messages in flight are redelivered to others. */
@@ -139,7 +139,7 @@ public final class Dispatcher {
             } else {
                 // A prefetched message has not failed.
                 history.remember(
-                        Entry.dueToAnyone(offset, attempt, history.of(offset, 0).failures()));
+                        DeliveryState.dueToAnyone(offset, attempt, history.of(offset, 0).failures()));
                 store.release(offset);
             }
         });
@@ -152,23 +152,23 @@ public final class Dispatcher {
      * others.
      */
     private void lost(Consumer consumer, long offset, int attempt) {
-        Entry failed = failed(consumer, offset, attempt);
+        DeliveryState failed = failed(consumer, offset, attempt);
         if (deadLetterIfExhausted(failed, consumer.clientId() + " disconnected without acknowledging it")) {
             return;
         }
         Failures failures = failed.failures();
         if (failures.waits() == 0 || ready.hasRoom(Set.of())) {
-            history.remember(Entry.dueToAnyone(offset, attempt, failures.waited()));
+            history.remember(DeliveryState.dueToAnyone(offset, attempt, failures.waited()));
             store.release(offset);
         } else {
-            Entry held = failed.heldUntil(loop.nanoTime() + backOff(failures.waits() - 1));
+            DeliveryState held = failed.heldUntil(loop.nanoTime() + backOff(failures.waits() - 1));
             history.remember(held);
             hold(held);
         }
     }
 
-    private Entry failed(Consumer consumer, long offset, int attempt) {
-        Entry before = history.of(offset, 0);
+    private DeliveryState failed(Consumer consumer, long offset, int attempt) {
+        DeliveryState before = history.of(offset, 0);
         int waits = before.failures().waits();
         boolean waitedForOthers = waits > 0 && backOff(waits - 1) >= MAX_WAIT_FOR_OTHERS.toNanos();
         List<Consumer> others = waitedForOthers
@@ -189,16 +189,16 @@ public final class Dispatcher {
                 refused(consumer, failed(consumer, offset, attempt), "rejected it");
             }
         }
-        roomMayBe(consumer);
+        checkCapacity(consumer);
     }
 
     /** Offers the message to the other consumers, and later to all again. */
-    private void refused(Consumer consumer, Entry known, String why) {
+    private void refused(Consumer consumer, DeliveryState known, String why) {
         if (deadLetterIfExhausted(known, consumer.clientId() + " " + why)) {
             return;
         }
         long until = loop.nanoTime() + backOff(known.failures().waits());
-        Entry before = known.notFor(consumer, consumers, until);
+        DeliveryState before = known.notFor(consumer, consumers, until);
         history.remember(before);
         if (ready.hasRoom(before.excluded())) {
             store.release(before.offset());
@@ -231,7 +231,7 @@ public final class Dispatcher {
                 long offset = oldest.getKey();
                 int attempt = consumer.expired(offset);
                 counters.inflight.decrementAndGet();
-                Entry before = history.of(offset, 0);
+                DeliveryState before = history.of(offset, 0);
                 refused(
                         consumer,
                         first ? failed(consumer, offset, attempt) : before.failed(attempt, before.failures()),
@@ -255,7 +255,7 @@ public final class Dispatcher {
 
     void ready(Consumer consumer) {
         consumer.ready();
-        roomMayBe(consumer);
+        checkCapacity(consumer);
     }
 
     /** Stops dispatching, and runs the callback once no message is in flight. */
@@ -283,7 +283,7 @@ public final class Dispatcher {
         }
     }
 
-    private void roomMayBe(Consumer consumer) {
+    private void checkCapacity(Consumer consumer) {
         if (!consumers.contains(consumer)) {
             return;
         }
@@ -294,10 +294,10 @@ public final class Dispatcher {
     }
 
     private void replenish() {
-        if (polling || paused || history.held() >= MOST_HELD) {
+        if (polling || paused || history.held() >= MAX_HELD) {
             return;
         }
-        int room = ready.room(Consumer.MOST_AT_ONCE);
+        int room = ready.room(Consumer.MAX_AT_ONCE);
         if (room > 0) {
             polling = true;
             store.poll(room, BATCH_BYTES, batch -> loop.execute(() -> arrived(batch)));
@@ -314,7 +314,7 @@ public final class Dispatcher {
     private void dispatch(StoredMessage stored) {
         long offset = stored.offset();
         // What was delivered before a restart counts as delivered once.
-        Entry before = history.of(offset, context.sent().isBefore(stored) ? 1 : 0);
+        DeliveryState before = history.of(offset, context.sent().isBefore(stored) ? 1 : 0);
         if (paused) {
             store.release(offset);
             return;
@@ -333,8 +333,8 @@ public final class Dispatcher {
     }
 
     /** Offers a message to each consumer in turn. If none takes it, it is delayed, or stays on disk until one has room. */
-    private void offer(Entry known, BridgeMessage message) {
-        Entry before = known;
+    private void offer(DeliveryState known, BridgeMessage message) {
+        DeliveryState before = known;
         long offset = before.offset();
         Consumer consumer;
         while ((consumer = ready.next(before.excluded())) != null) {
@@ -379,7 +379,7 @@ public final class Dispatcher {
     }
 
     /** Withholds a message from the excluded consumers until another has room or the delay passes. */
-    private void hold(Entry before) {
+    private void hold(DeliveryState before) {
         history.hold(before);
         wakeWhenDue();
     }
@@ -396,7 +396,7 @@ public final class Dispatcher {
     }
 
     /** Dead-letters a message that has failed too often. It is settled only once the dead letter is durable. */
-    private boolean deadLetterIfExhausted(Entry message, String why) {
+    private boolean deadLetterIfExhausted(DeliveryState message, String why) {
         int failures = message.failures().count();
         if (settings.maxDeliveries() < 0 || failures < settings.maxDeliveries()) {
             return false;

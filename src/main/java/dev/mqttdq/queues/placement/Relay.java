@@ -104,7 +104,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         held.shut();
         loop.execute(() -> {
             ending = true;
-            handOn();
+            deliverPending();
         });
         return quiet;
     }
@@ -146,11 +146,11 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         held.take(arrived.stream().mapToLong(one -> one.message().weight()).sum());
         loop.execute(() -> {
             waiting.addAll(arrived);
-            handOn();
+            deliverPending();
         });
     }
 
-    private void handOn() {
+    private void deliverPending() {
         if (ending) {
             waiting.clear();
             if (unanswered == 0) {
@@ -159,7 +159,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         }
         while (!waiting.isEmpty()) {
             Waiting next = waiting.element();
-            Answer answer = consumer.offer(delivery(next), () -> loop.execute(this::handOn));
+            Answer answer = consumer.offer(delivery(next), () -> loop.execute(this::deliverPending));
             if (answer == Answer.NO_ROOM) {
                 return;
             }
@@ -184,7 +184,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
             }
             loop.execute(() -> {
                 unanswered--;
-                handOn();
+                deliverPending();
             });
         });
     }

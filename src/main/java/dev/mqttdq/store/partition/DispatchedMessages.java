@@ -25,7 +25,7 @@ final class DispatchedMessages {
 
     private final SettledOffsets settled;
     /** Dispatched and unsettled, by offset. */
-    private final TreeMap<Long, Entry> byOffset = new TreeMap<>();
+    private final TreeMap<Long, Dispatch> byOffset = new TreeMap<>();
     /** Due again, at their original ranks. */
     private final OffsetSet released = new OffsetSet();
     /** Due again, alternating with new messages, in the order of their release. */
@@ -50,7 +50,7 @@ final class DispatchedMessages {
      * @param bytes the size of its record
      * @param superseded whether a newer message with its key was stored
      */
-    record Entry(long rank, int bytes, long arrivedAtMillis, boolean superseded) {}
+    record Dispatch(long rank, int bytes, long arrivedAtMillis, boolean superseded) {}
 
     DispatchedMessages(SettledOffsets settled) {
         this.settled = settled;
@@ -119,7 +119,7 @@ final class DispatchedMessages {
 
     void add(long rank, StoredRecord record) {
         long offset = record.offset();
-        Entry earlier = byOffset.put(offset, new Entry(rank, record.size(), record.arrivedAtMillis(), false));
+        Dispatch earlier = byOffset.put(offset, new Dispatch(rank, record.size(), record.arrivedAtMillis(), false));
         Assert.state(earlier == null, "a message is dispatched twice");
         if (retried.remove(rank)) {
             retriedNext = false;
@@ -161,7 +161,7 @@ final class DispatchedMessages {
 
     /** Null if the message is not dispatched. */
     @Nullable
-    Entry get(long offset) {
+    Dispatch get(long offset) {
         return byOffset.get(offset);
     }
 
@@ -171,13 +171,13 @@ final class DispatchedMessages {
 
     /** Removes a settled message; null if it was not dispatched. */
     @Nullable
-    Entry remove(long offset) {
+    Dispatch remove(long offset) {
         return byOffset.remove(offset);
     }
 
     /** Removes the settled messages of {@code [from, to)}, and returns how many were dispatched. */
     int remove(long from, long to) {
-        Map<Long, Entry> gone = byOffset.subMap(from, to);
+        Map<Long, Dispatch> gone = byOffset.subMap(from, to);
         int count = gone.size();
         gone.clear();
         return count;
@@ -185,9 +185,9 @@ final class DispatchedMessages {
 
     /** Records that a newer message with the same key is stored; false if this one is not dispatched. */
     boolean supersede(long offset) {
-        Entry message = byOffset.get(offset);
+        Dispatch message = byOffset.get(offset);
         if (message != null) {
-            byOffset.put(offset, new Entry(message.rank(), message.bytes(), message.arrivedAtMillis(), true));
+            byOffset.put(offset, new Dispatch(message.rank(), message.bytes(), message.arrivedAtMillis(), true));
         }
         return message != null;
     }
@@ -205,7 +205,7 @@ final class DispatchedMessages {
      * @param alternating whether it alternates with new messages, instead of preceding all later ones
      */
     void release(long offset, boolean alternating) {
-        Entry message = byOffset.remove(offset);
+        Dispatch message = byOffset.remove(offset);
         if (message != null) {
             behind.add(offset);
             if (alternating) {

@@ -372,7 +372,7 @@ final class PartitionContent {
 
     /** Settles a dispatched message; does nothing for any other. */
     void settle(long offset, Settlement settlement) {
-        DispatchedMessages.Entry message = dispatched.remove(offset);
+        DispatchedMessages.Dispatch message = dispatched.remove(offset);
         if (message != null) {
             markSettled(offset, message.bytes());
             unrecorded.add(settlement, 1, 0);
@@ -381,7 +381,7 @@ final class PartitionContent {
 
     /** Makes a dispatched message due again, or drops it if it is outdated; does nothing for any other. */
     void release(long offset, boolean alternating) {
-        DispatchedMessages.Entry message = dispatched.get(offset);
+        DispatchedMessages.Dispatch message = dispatched.get(offset);
         if (message == null) {
             return;
         }
@@ -421,7 +421,7 @@ final class PartitionContent {
         if (oldest >= log.endOffset()) {
             oldestArrivalMillis = 0;
         } else if (oldest != oldestOffset || oldestArrivalMillis == 0) {
-            DispatchedMessages.Entry known = dispatched.get(oldest);
+            DispatchedMessages.Dispatch known = dispatched.get(oldest);
             StoredRecord record = known == null ? record(oldest) : null;
             if (known != null) {
                 oldestArrivalMillis = known.arrivedAtMillis();

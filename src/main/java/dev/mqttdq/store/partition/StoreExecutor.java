@@ -6,8 +6,8 @@ import java.util.concurrent.Future;
 /** Runs the partitions of one volume, each on one thread at a time. A simulation replaces the {@link StoreThreads}. Thread-safe. */
 public interface StoreExecutor {
 
-    /** Runs one turn of a partition, which may block on the storage. */
-    void execute(Runnable turn);
+    /** Runs one iteration of a partition, which may block on the storage. */
+    void execute(Runnable iteration);
 
     /** @param wakeUp must not block */
     Future<?> schedule(Runnable wakeUp, long nanos);

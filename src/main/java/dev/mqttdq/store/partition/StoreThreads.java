@@ -49,11 +49,11 @@ final class StoreThreads implements StoreExecutor {
     }
 
     @Override
-    public void execute(Runnable turn) {
+    public void execute(Runnable iteration) {
         active.incrementAndGet();
         pool.execute(() -> {
             try {
-                turn.run();
+                iteration.run();
             } finally {
                 active.decrementAndGet();
             }

@@ -96,6 +96,6 @@ class RestoreScheduleTest {
     private boolean check(Progress... opposite) {
         schedule.observe(new Totals(
                 true, true, epoch, reconnects, failedConnects, poisonMessages, arrivals, arrivals, dequeued));
-        return schedule.takeTurn(true, List.of(opposite));
+        return schedule.beginIfDue(true, List.of(opposite));
     }
 }

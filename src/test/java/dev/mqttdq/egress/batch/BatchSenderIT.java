@@ -49,7 +49,7 @@ class BatchSenderIT {
     void aReceiptConfirmsOnlyPositionsThatWereSent() throws InvalidBatchException {
         try (RemoteSide bridge = RemoteSide.started(settings(TOPIC))) {
             bridge.append("t", "first", Qos.AT_LEAST_ONCE);
-            reply(new Receipt.Entry(stream(awaitBatch(1)), new PositionRange(0, 1_000), null));
+            reply(new Receipt.StreamReport(stream(awaitBatch(1)), new PositionRange(0, 1_000), null));
             bridge.awaitDrained();
 
             bridge.append("t", "second", Qos.AT_LEAST_ONCE);
@@ -67,13 +67,13 @@ class BatchSenderIT {
             bridge.append("t", "kept", Qos.AT_LEAST_ONCE);
             for (int count = 1; count <= 2; count++) {
                 BatchHeader batch = awaitBatch(count);
-                reply(new Receipt.Entry(stream(batch), null, batch.number()));
+                reply(new Receipt.StreamReport(stream(batch), null, batch.number()));
             }
 
             bridge.awaitProblem("its queue is full");
             assertThat(bridge.counters().dequeue()).isZero();
 
-            reply(new Receipt.Entry(stream(awaitBatch(2)), new PositionRange(0, 0), null));
+            reply(new Receipt.StreamReport(stream(awaitBatch(2)), new PositionRange(0, 0), null));
             bridge.awaitDrained();
             await().until(() -> bridge.connector().problem() == null);
         }
@@ -86,14 +86,14 @@ class BatchSenderIT {
                     2, new BridgeMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE)));
             bridge.start();
             BatchHeader both = awaitBatch(1);
-            reply(new Receipt.Entry(stream(both), null, null, new Receipt.Refusal(both.number(), 0, "too many")));
+            reply(new Receipt.StreamReport(stream(both), null, null, new Receipt.Refusal(both.number(), 0, "too many")));
             BatchHeader first = awaitBatch(2);
             assertThat(first.streams().get(0).positions()).containsExactly(new PositionRange(0, 0));
 
-            reply(new Receipt.Entry(stream(first), null, null, new Receipt.Refusal(first.number(), 7, "outdated")));
-            reply(new Receipt.Entry(stream(first), new PositionRange(0, 0), null));
+            reply(new Receipt.StreamReport(stream(first), null, null, new Receipt.Refusal(first.number(), 7, "outdated")));
+            reply(new Receipt.StreamReport(stream(first), new PositionRange(0, 0), null));
             BatchHeader second = awaitBatch(3);
-            reply(new Receipt.Entry(stream(second), null, null, new Receipt.Refusal(second.number(), 1, "too large")));
+            reply(new Receipt.StreamReport(stream(second), null, null, new Receipt.Refusal(second.number(), 1, "too large")));
 
             bridge.awaitDrained();
             assertThat(bridge.counters().publish()).isOne();
@@ -149,7 +149,7 @@ class BatchSenderIT {
         return batch.streams().get(0).id();
     }
 
-    private void reply(Receipt.Entry entry) {
+    private void reply(Receipt.StreamReport entry) {
         peer.publish(
                 Receipt.topic(TOPIC), new Receipt(List.of(entry)).encode(), 0, false, 0, MqttProperties.NO_PROPERTIES);
     }

@@ -45,7 +45,7 @@ class HangUpEvidenceTest {
                 timeout,
                 keepsDeadLetters,
                 now);
-        policy.turns().countParked(parked.put(topic, hangUp) == null ? 1 : 0);
+        policy.retrySlots().countParked(parked.put(topic, hangUp) == null ? 1 : 0);
         return hangUp.isConclusive() ? Kind.POISON : Kind.INTERRUPTED_ALONE;
     }
 
@@ -55,7 +55,7 @@ class HangUpEvidenceTest {
 
     private @Nullable String retryAfter(int seconds, String sender) {
         now += seconds * SECOND;
-        return policy.turns().nextRetry(sender, parked, now);
+        return policy.retrySlots().nextRetry(sender, parked, now);
     }
 
     private void close(int ownPublishes, int lifetimeSeconds) {
@@ -201,7 +201,7 @@ class HangUpEvidenceTest {
         assertThat(retryAfter(1, "one")).isNull();
         assertThat(retryAfter(0, "two")).isEqualTo("a");
 
-        policy.turns().leave("one");
+        policy.retrySlots().leave("one");
         assertThat(retryAfter(5, "two")).isEqualTo("a");
     }
 

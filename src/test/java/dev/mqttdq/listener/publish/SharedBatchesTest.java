@@ -81,7 +81,7 @@ class SharedBatchesTest {
                     1, topic, new byte[0], Qos.AT_LEAST_ONCE, false, false, MessageProperties.NONE, List.of(), null);
             publications.add(queue.add(publish, budget.open(queue, List.of(), 10, 0, () -> {}), true, false));
         }
-        shared.flushAfterThisTurn(queue);
+        shared.flushAfterThisIteration(queue);
     }
 
     private final class Client implements PublishQueue.Owner {

@@ -23,10 +23,10 @@ class ArrivalsTest {
         arrivals.take(publish(0, Qos.AT_MOST_ONCE, 1));
         assertThat(batches).isEmpty();
 
-        arrivals.handOn();
-        arrivals.handOn();
+        arrivals.flush();
+        arrivals.flush();
         arrivals.take(publish(2, Qos.AT_LEAST_ONCE, 1));
-        arrivals.handOn();
+        arrivals.flush();
 
         assertThat(batches).containsExactly(List.of(1, 0), List.of(2));
     }
@@ -38,7 +38,7 @@ class ArrivalsTest {
         arrivals.take(publish(2, Qos.AT_LEAST_ONCE, 100_000));
         assertThat(arrivals.areMany()).isTrue();
 
-        arrivals.handOn();
+        arrivals.flush();
 
         assertThat(arrivals.areMany()).isFalse();
     }
@@ -50,12 +50,12 @@ class ArrivalsTest {
         assertThat(arrivals.take(publish(7, Qos.EXACTLY_ONCE, 1))).isTrue();
         arrivals.acknowledged(7);
         assertThat(arrivals.take(publish(7, Qos.EXACTLY_ONCE, 1))).isFalse();
-        arrivals.handOn();
+        arrivals.flush();
         assertThat(batches).containsExactly(List.of(7));
 
         arrivals.released(7);
         assertThat(arrivals.take(publish(7, Qos.EXACTLY_ONCE, 1))).isTrue();
-        arrivals.handOn();
+        arrivals.flush();
 
         assertThat(batches).containsExactly(List.of(7), List.of(7));
     }
@@ -64,7 +64,7 @@ class ArrivalsTest {
     void messagesOfQos1MayShareAnIdentifier() {
         arrivals.take(publish(7, Qos.AT_LEAST_ONCE, 1));
         arrivals.take(publish(7, Qos.AT_LEAST_ONCE, 1));
-        arrivals.handOn();
+        arrivals.flush();
 
         assertThat(batches).containsExactly(List.of(7, 7));
     }

@@ -781,14 +781,14 @@ class DispatcherTest {
 
     @Test
     void readsAgainOnceTheMaximumOfDelayedMessagesIsDue() {
-        queue.publish(Dispatcher.MOST_HELD + 100);
+        queue.publish(Dispatcher.MAX_HELD + 100);
         Client client = queue.client("a");
         for (int i = 0; i < client.received.size(); i++) {
             client.received.get(i).answer().accept(false);
             queue.loop.run();
         }
         int rejected = client.received.size();
-        assertThat(rejected).isBetween(Dispatcher.MOST_HELD, Dispatcher.MOST_HELD + WINDOW);
+        assertThat(rejected).isBetween(Dispatcher.MAX_HELD, Dispatcher.MAX_HELD + WINDOW);
 
         queue.pass(DispatchFixture.INTERVAL);
 

@@ -226,7 +226,7 @@ public final class BrokerDropWatch {
             monitor.clear(Kind.LOSS_UNOBSERVABLE);
         } else if (readerFails || requests.areAllDenied() || connectedSeconds == COUNTER_TIMEOUT_SECONDS) {
             monitor.lossUnobservable(
-                    "loss at " + source.called() + " cannot be observed, because no drop counter can be read",
+                    "loss at " + source.displayName() + " cannot be observed, because no drop counter can be read",
                     howToObserve());
         }
     }
@@ -328,7 +328,7 @@ public final class BrokerDropWatch {
                     degraded && !subscription.readsBrokerQueues(),
                     "%s dropped %d messages%s (counted over all its clients), probably at its limit %s"
                             .formatted(
-                                    source.called(),
+                                    source.displayName(),
                                     dropped,
                                     when,
                                     mosquitto ? "max_queued_messages" : "mqtt.max_mqueue_len"),

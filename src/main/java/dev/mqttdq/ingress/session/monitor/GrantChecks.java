@@ -30,7 +30,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                     Kind.SESSION_LOST,
                     false,
                     "%s no longer has the session '%s'; a durable queue of the broker keeps its messages nevertheless"
-                            .formatted(source.called(), Printable.of(subscription.wireClientId())),
+                            .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
                     "No action is needed if EMQX has mq.enable = true, and the queue is not a last-value queue");
         } else if (sessionLost) {
             monitor.countLostSession();
@@ -38,7 +38,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                     Kind.SESSION_LOST,
                     true,
                     "%s no longer has the session '%s', so messages published while it was disconnected are lost"
-                            .formatted(source.called(), Printable.of(subscription.wireClientId())),
+                            .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
                     "Enable persistence at the broker (mosquitto: persistence and autosave_interval; EMQX: durable_sessions)."
                             + " EMQX also destroys a session with a long backlog, unless force_shutdown.enable = false. Keep "
                             + source.key() + ".session_expiry_s and the broker's own limit above the longest outage");
@@ -49,7 +49,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                     Kind.SESSION_EXPIRY_REDUCED,
                     true,
                     "%s reduced the session expiry from %d s to %d s, so a longer outage loses messages"
-                            .formatted(source.called(), source.sessionExpiry().toSeconds(), expiry.toSeconds()),
+                            .formatted(source.displayName(), source.sessionExpiry().toSeconds(), expiry.toSeconds()),
                     "Raise the broker's session expiry limit, or accept it by lowering %s.session_expiry_s"
                             .formatted(source.key()));
         } else {
@@ -62,7 +62,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                     Kind.LEGACY_PROTOCOL,
                     false,
                     "the connection to %s uses MQTT 3.1.1, which does not preserve the retain flag or message properties"
-                            .formatted(source.called()),
+                            .formatted(source.displayName()),
                     "If you need them, use an MQTT 5 broker and %s.proto_ver = auto or v5".formatted(source.key()));
         }
     }
@@ -80,7 +80,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                 lossy,
                 "%s granted QoS %d instead of QoS %d, so %s"
                         .formatted(
-                                source.called(),
+                                source.displayName(),
                                 granted.value(),
                                 source.subscribeQos().value(),
                                 lossy
@@ -116,7 +116,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                 Kind.SESSION_RESUMING,
                 false,
                 "%s %s for over %d s; it may be loading a large backlog"
-                        .formatted(source.called(), silence, waited.toSeconds()),
+                        .formatted(source.displayName(), silence, waited.toSeconds()),
                 "Do not restart or reconfigure, because EMQX destroys a busy session on a new connection. The wait ends after twice %s.keepalive_s of silence"
                         .formatted(source.key()));
     }
@@ -159,7 +159,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
             monitor.warn(
                     Kind.SHARED_SUBSCRIPTION_UNVERIFIED,
                     true,
-                    subscription.source().called()
+                    subscription.source().displayName()
                             + " accepted a shared subscription but did not deliver a test message through it",
                     "Set cluster.enabled = false if the broker does not support shared subscriptions; otherwise allow access to "
                             + SharedSubscriptionProbe.TOPIC_PREFIX + "#");
@@ -171,7 +171,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                 Kind.BROKER_QUEUE_FULL,
                 true,
                 "%s had queued about %d messages for the disconnected session, a common default limit, and probably dropped the rest"
-                        .formatted(subscription.source().called(), limit),
+                        .formatted(subscription.source().displayName(), limit),
                 "Check the broker's log, and raise its queue limit per client" + EMQX_CAVEAT);
     }
 
@@ -182,7 +182,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                     Kind.BROKER_BACKLOG,
                     false,
                     "%s delivered a long burst with at most %d messages in flight, and may have dropped messages if its queue is limited"
-                            .formatted(subscription.source().called(), ceiling),
+                            .formatted(subscription.source().displayName(), ceiling),
                     "Check the broker's log, and raise its queue or in-flight limit per client" + EMQX_CAVEAT);
         }
     }

@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * file  mqttdq.mark, one line of text
- *   mqtt-dq &lt;layout&gt; &lt;version of the service that wrote it&gt; &lt;owner&gt; &lt;CRC-32C of all before, 8 hex digits&gt;
+ *   mqtt-dq &lt;layout&gt; &lt;version of the service that wrote it&gt; &lt;owner&gt;
+ *           &lt;CRC-32C of all before, 8 hex digits&gt;
  * </pre>
  *
  * The syntax of this line never changes. The layout number covers all files in the directory: a release that changes any of them

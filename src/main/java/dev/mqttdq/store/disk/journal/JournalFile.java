@@ -91,7 +91,7 @@ public final class JournalFile {
         commits = new GroupCommit(linger.time(), System::nanoTime);
     }
 
-    /** @param wakeUp runs on any thread when the member becomes {@linkplain Member#isCrowded crowded}, and must not block */
+    /** @param wakeUp runs on any thread when the member becomes {@linkplain Member#isUnderPressure underPressure}, and must not block */
     public synchronized Member join(int partition, Runnable wakeUp) {
         Member member = new Member(partition, wakeUp);
         members.add(member);
@@ -122,7 +122,7 @@ public final class JournalFile {
         private long lastWriteFrom;
         private long lastBatch;
         private boolean left;
-        private volatile boolean crowded;
+        private volatile boolean underPressure;
 
         private Member(int partition, Runnable wakeUp) {
             this.partition = partition;
@@ -162,8 +162,8 @@ public final class JournalFile {
         }
 
         /** Whether it should release its batches, its checkpoints or both. */
-        boolean isCrowded() {
-            return crowded;
+        boolean isUnderPressure() {
+            return underPressure;
         }
 
         boolean mustReleaseBatches() {
@@ -203,7 +203,7 @@ public final class JournalFile {
         private void change(Runnable pin) {
             synchronized (JournalFile.this) {
                 pin.run();
-                crowded = mustRelease(oldest());
+                underPressure = mustRelease(oldest());
             }
         }
 
@@ -277,7 +277,7 @@ public final class JournalFile {
                 member.checkpointsFrom = Math.min(member.checkpointsFrom, first);
             }
         }
-        wakeCrowded();
+        wakeMembersUnderPressure();
         return true;
     }
 
@@ -387,7 +387,7 @@ public final class JournalFile {
     private synchronized void fail(IOException cause) {
         failure = Objects.requireNonNullElse(failure, cause);
         closeFile();
-        wakeCrowded();
+        wakeMembersUnderPressure();
     }
 
     private void closeFile() {
@@ -398,10 +398,10 @@ public final class JournalFile {
         }
     }
 
-    private void wakeCrowded() {
+    private void wakeMembersUnderPressure() {
         for (Member member : members) {
-            if (!member.crowded && !member.left && mustRelease(member.oldest())) {
-                member.crowded = true;
+            if (!member.underPressure && !member.left && mustRelease(member.oldest())) {
+                member.underPressure = true;
                 member.wakeUp.run();
             }
         }

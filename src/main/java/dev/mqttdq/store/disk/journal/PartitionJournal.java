@@ -207,13 +207,13 @@ public final class PartitionJournal {
     }
 
     /** Whether the journal needs {@link #releaseBatches} or {@link #releaseCheckpoints}. */
-    public boolean isCrowded() {
-        return journal != null && journal.isCrowded();
+    public boolean isUnderPressure() {
+        return journal != null && journal.isUnderPressure();
     }
 
     /** Whether the batches should move to a segment. Inherited ones do once they force checkpoints past the journal. */
     public boolean mustReleaseBatches() {
-        return journal == null ? inheritsBatches && saved : journal.isCrowded() && journal.mustReleaseBatches();
+        return journal == null ? inheritsBatches && saved : journal.isUnderPressure() && journal.mustReleaseBatches();
     }
 
     /** Whether the ring will soon reach the oldest batch. */

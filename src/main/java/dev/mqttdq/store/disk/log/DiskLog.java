@@ -27,7 +27,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A log in one directory. Writes block the partition's thread and return completed futures. */
+/**
+ * A log in one directory. Writes block the partition's thread and return completed futures. Belongs to the partition's thread.
+ */
 final class DiskLog implements PartitionLog {
 
     private static final long SMALLEST_SEGMENT_BYTES = 128 * 1024;
@@ -264,7 +266,7 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public boolean isReclaimDue() {
-        return journal.isCrowded()
+        return journal.isUnderPressure()
                 || journal.mustReleaseBatches()
                 || journal.holdsLeftover()
                 || isCompactionDue()

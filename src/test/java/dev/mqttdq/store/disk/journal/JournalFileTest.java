@@ -148,7 +148,7 @@ class JournalFileTest {
 
         assertThat(add(second)).isFalse();
         assertThat(partitionsInFile()).containsExactly(0);
-        assertThat(first.isCrowded()).isTrue();
+        assertThat(first.isUnderPressure()).isTrue();
 
         first.releaseCheckpoints();
         assertThat(add(second)).isTrue();

@@ -7,10 +7,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Paces the retries of a bridge's parked topics. Each retry may close a connection that other topics use, so its
- * senders take turns. Thread-safe; times are monotonic nanoseconds.
+ * Paces the retries of a bridge's parked topics. Each retry may close a connection that other topics use, so its senders
+ * get one retry slot at a time. Thread-safe; times are monotonic nanoseconds.
  */
-public final class RetryTurns {
+public final class RetrySlots {
 
     private static final long MIN_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
     private static final long MAX_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
@@ -18,25 +18,25 @@ public final class RetryTurns {
     /** The interval grows by this step with each hang-up, while the remote accepts nothing. */
     private static final long RETRY_STEP_NANOS = Duration.ofMillis(100).toNanos();
 
-    /** The senders that have a retry due, in the order of their turns. */
+    /** The senders that have a retry due, in the order of their slots. */
     private final Set<Object> waiting = new LinkedHashSet<>();
 
-    private long nextTurnNanos;
+    private long nextSlotNanos;
     private long releasedAtNanos;
     private int hangUpsInARow;
     private int parkedTopics;
 
-    RetryTurns(long now) {
-        nextTurnNanos = now;
+    RetrySlots(long now) {
+        nextSlotNanos = now;
         releasedAtNanos = now;
     }
 
     /**
      * Chooses what a sender retries now; null for nothing. A sender with a retry that is due keeps its place in the
-     * line until it gets its turn or calls {@link #leave}.
+     * line until it gets its slot or calls {@link #leave}.
      */
     public synchronized <T> @Nullable T nextRetry(Object sender, Map<T, HangUp> parked, long now) {
-        if (now - nextTurnNanos < 0 && waiting.contains(sender)) {
+        if (now - nextSlotNanos < 0 && waiting.contains(sender)) {
             return null;
         }
         T due = parked.entrySet().stream()
@@ -47,7 +47,7 @@ public final class RetryTurns {
                 .orElse(null);
         if (due != null) {
             waiting.add(sender);
-            if (now - nextTurnNanos < 0 || !waiting.iterator().next().equals(sender)) {
+            if (now - nextSlotNanos < 0 || !waiting.iterator().next().equals(sender)) {
                 return null;
             }
             postpone(now);
@@ -62,24 +62,24 @@ public final class RetryTurns {
 
     /** Leaves the other topics some time before a retry may close the connection again. */
     public synchronized void postpone(long now) {
-        nextTurnNanos =
+        nextSlotNanos =
                 now + Math.min(MAX_INTERVAL_NANOS, Math.max(MIN_INTERVAL_NANOS, hangUpsInARow * RETRY_STEP_NANOS));
     }
 
     /** A retry has left the connection open, so the next one may follow at once. */
-    synchronized void endTurn(long now) {
-        nextTurnNanos = now;
+    synchronized void endSlot(long now) {
+        nextSlotNanos = now;
     }
 
-    /** Makes the retries of all parked topics due. They still wait for their turns. */
+    /** Makes the retries of all parked topics due. They still wait for their slots. */
     synchronized void endBackOff(long now) {
         releasedAtNanos = now;
     }
 
-    /** Ends the back-off of all parked topics, and begins the next turn. */
+    /** Ends the back-off of all parked topics, and begins the next slot. */
     public synchronized void release(long now) {
         releasedAtNanos = now;
-        nextTurnNanos = now;
+        nextSlotNanos = now;
     }
 
     /** @param earlier the topic's previous hang-up; null for none */
@@ -87,7 +87,7 @@ public final class RetryTurns {
         hangUpsInARow++;
         if (earlier != null && earlier.isUntested()) {
             // Healthy topics may be among the untested ones, so only the connect budget paces those.
-            endTurn(now);
+            endSlot(now);
         } else if (earlier != null) {
             postpone(now);
         }
