@@ -75,7 +75,8 @@ class ArchitectureTest {
             List.of("api", "cli", "host"));
 
     /**
-     * Sub-packages whose classes are public only for their neighbours. Other top-level packages may use just the listed classes.
+     * Sub-packages whose classes are public only for their neighbours. Other top-level packages may use just the listed
+     * classes.
      */
     private static final Map<String, List<String>> INTERNAL = Map.ofEntries(
             Map.entry("mqtt.connection", List.of("Packets")),
@@ -123,7 +124,9 @@ class ArchitectureTest {
         assertThat(rule.of(OFFENDER).evaluate(OFFENDERS).hasViolation()).isTrue();
     }
 
-    /** The launcher runs these commands with the libraries of packaging/cli.xml alone. Annotations need not be present. */
+    /**
+     * The launcher runs these commands with the libraries of packaging/cli.xml alone. Annotations need not be present.
+     */
     @Test
     void commandsThatCallTheServiceNeedOnlyPicocliAndJackson() {
         List<JavaClass> needed = new ArrayList<>(List.of(MAIN.get(SecretFiles.class)));
@@ -254,7 +257,9 @@ class ArchitectureTest {
         return target(nameMatching(methods)).and(target(owner(name(type.getName()))));
     }
 
-    /** Without the seams themselves, the Spring wiring, status messages, and what only serves clusters or an operator. */
+    /**
+     * Without the seams themselves, the Spring wiring, status messages, and what only serves clusters or an operator.
+     */
     private static GivenClassesConjunction dataPath(String root) {
         return noClasses()
                 .that()

@@ -11,8 +11,8 @@ import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
- * The requested page of bridges or queues. A cursor is the last name returned, so items that are added or removed between two requests do
- * not cause others to be skipped or repeated.
+ * The requested page of bridges or queues. A cursor is the last name returned, so items that are added or removed
+ * between two requests do not cause others to be skipped or repeated.
  *
  * @param after the name that precedes the page; empty for the first page
  */

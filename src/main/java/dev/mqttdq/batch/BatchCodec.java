@@ -36,10 +36,14 @@ public final class BatchCodec {
     /** The most user properties of one message. */
     public static final int MAX_USER_PROPERTIES = 10_000;
 
-    /** In memory, the messages may take this much more than their lines: each is an object, and repeats the batch topic. */
+    /**
+     * In memory, the messages may take this much more than their lines: each is an object, and repeats the batch topic.
+     */
     private static final long MEMORY_OVERHEAD = 4L << 20;
 
-    /** Stops the parser before a line has become millions of objects. A user property has six tokens, and a range four. */
+    /**
+     * Stops the parser before a line has become millions of objects. A user property has six tokens, and a range four.
+     */
     private static final long MAX_TOKENS_PER_LINE = 10L * MAX_USER_PROPERTIES;
 
     /** Twice the longest string of MQTT. */
@@ -88,7 +92,8 @@ public final class BatchCodec {
     }
 
     /**
-     * Unpacks line by line, and stops at the limit for the text or for the messages in memory. It returns nothing unless the whole batch is valid, including its checksum.
+     * Unpacks line by line, and stops at the limit for the text or for the messages in memory. It returns nothing
+     * unless the whole batch is valid, including its checksum.
      *
      * @param topicPrefix precedes the topic of each message
      * @param arrivedAtMillis the arrival time that the messages get
@@ -170,7 +175,10 @@ public final class BatchCodec {
         return value;
     }
 
-    /** Binding a string takes up to eight times its size. The parser's own limit would also apply to the payload, which is streamed. */
+    /**
+     * Binding a string takes up to eight times its size. The parser's own limit would also apply to the payload, which
+     * is streamed.
+     */
     private static void requireShortStrings(byte[] json) {
         try (JsonParser parser = JSON.createParser(json)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {

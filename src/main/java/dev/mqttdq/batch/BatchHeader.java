@@ -95,7 +95,9 @@ public record BatchHeader(
                     .sum();
         }
 
-        /** The positions that this section accounts for, whether it carries their messages or the sender dropped them. */
+        /**
+         * The positions that this section accounts for, whether it carries their messages or the sender dropped them.
+         */
         public PositionRange covered() {
             return new PositionRange(
                     after == null ? positions.get(0).first() : after + 1,

@@ -2,7 +2,9 @@ package dev.mqttdq.batch;
 
 import org.jspecify.annotations.Nullable;
 
-/** A payload is not a batch that this release can read. The message names the cause and quotes nothing from the payload. */
+/**
+ * A payload is not a batch that this release can read. The message names the cause and quotes nothing from the payload.
+ */
 public final class InvalidBatchException extends Exception {
 
     private static final long serialVersionUID = 2L;

@@ -70,8 +70,8 @@ record MessageLine(
     }
 
     /**
-     * Whether it is UTF-8. JSON needs six bytes for a control character, so a payload with those counts as binary too. So does a
-     * large text that escaping makes longer than Base64, for which a receiver has no room.
+     * Whether it is UTF-8. JSON needs six bytes for a control character, so a payload with those counts as binary too.
+     * So does a large text that escaping makes longer than Base64, for which a receiver has no room.
      */
     private static boolean isText(byte[] payload) {
         int escaped = 0;

@@ -13,7 +13,10 @@ import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.annotation.JsonSerialize;
 
-/** The JSON string with a message's payload. It stays UTF-8, because reading it as a {@link String} takes up to eight times its size. */
+/**
+ * The JSON string with a message's payload. It stays UTF-8, because reading it as a {@link String} takes up to eight
+ * times its size.
+ */
 @JsonSerialize(using = PayloadText.Serializer.class)
 @JsonDeserialize(using = PayloadText.Deserializer.class)
 record PayloadText(byte[] utf8) {

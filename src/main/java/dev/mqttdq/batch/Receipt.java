@@ -42,7 +42,8 @@ public record Receipt(
 
     /**
      * @param stored positions that are durable at the receiver, or that the sender dropped
-     * @param gap the number of a batch that was not stored whole, because its predecessor is missing or the queue is full
+     * @param gap the number of a batch that was not stored whole, because its predecessor is missing or the queue is
+     *     full
      * @param refused a batch that starts with this stream, and that the receiver cannot unpack
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)

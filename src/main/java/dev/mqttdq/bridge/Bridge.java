@@ -51,8 +51,8 @@ import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
 
 /**
- * A running bridge: its partitions, the inbound flow that fills them, and the connectors that empty them. A configuration change
- * replaces it, unless the change affects only settings that are read for each message.
+ * A running bridge: its partitions, the inbound flow that fills them, and the connectors that empty them. A
+ * configuration change replaces it, unless the change affects only settings that are read for each message.
  *
  * <p>It stops the inbound flow, then the connectors, then the partitions, so that neither side uses a closed store.
  */

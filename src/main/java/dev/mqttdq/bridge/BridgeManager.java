@@ -39,10 +39,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the configured bridges. A change rebuilds only those whose settings differ; the others keep their connections and counters.
+ * Runs the configured bridges. A change rebuilds only those whose settings differ; the others keep their connections
+ * and counters.
  *
- * <p>A rebuild loses nothing: the broker session holds new messages meanwhile, and the backlog stays on disk. A disabled bridge is
- * purged. A removed one leaves an orphaned queue, which it takes back if it is added again. Changes run on the thread {@code bridge-manager}.
+ * <p>A rebuild loses nothing: the broker session holds new messages meanwhile, and the backlog stays on disk. A
+ * disabled bridge is purged. A removed one leaves an orphaned queue, which it takes back if it is added again. Changes
+ * run on the thread {@code bridge-manager}.
  */
 final class BridgeManager extends LifecycleManager<ManagedBridge> implements BridgeOperations {
 
@@ -116,8 +118,8 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     }
 
     /**
-     * A renamed bridge claims its session before it adopts its queue. If it is removed in between, the session must be drained into the
-     * queue of the former name, or it would be ended with its messages.
+     * A renamed bridge claims its session before it adopts its queue. If it is removed in between, the session must be
+     * drained into the queue of the former name, or it would be ended with its messages.
      */
     private void undoUnfinishedRenames(List<OrphanQueue> removed, List<BrokerSettings> brokers) {
         Set<String> orphaned = removed.stream().map(OrphanQueue::bridge).collect(Collectors.toSet());

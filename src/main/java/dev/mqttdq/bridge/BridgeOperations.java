@@ -12,8 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The bridges of this instance, and the operator actions that do not change the configuration. Thread-safe. Each call returns when it has
- * taken effect, and throws {@link UnknownBridgeException} if no enabled bridge or orphaned queue has the name.
+ * The bridges of this instance, and the operator actions that do not change the configuration. Thread-safe. Each call
+ * returns when it has taken effect, and throws {@link UnknownBridgeException} if no enabled bridge or orphaned queue
+ * has the name.
  */
 public interface BridgeOperations {
 
@@ -27,8 +28,8 @@ public interface BridgeOperations {
     Optional<LogId> unit(String bridge);
 
     /**
-     * Stops publishing. The connections stay open and messages are still stored. A pause survives rebuilds, and lasts until {@link
-     * #resume} or the end of the process. The Kafka engine stores it.
+     * Stops publishing. The connections stay open and messages are still stored. A pause survives rebuilds, and lasts
+     * until {@link #resume} or the end of the process. The Kafka engine stores it.
      */
     void pause(String bridge);
 
@@ -38,7 +39,9 @@ public interface BridgeOperations {
     /** Tracks a test message that is about to pass through a bridge, instead of any earlier one. */
     TestMessage follow(String bridge);
 
-    /** The tap on the messages that this instance delivers. It stays the same for as long as the bridge is configured. */
+    /**
+     * The tap on the messages that this instance delivers. It stays the same for as long as the bridge is configured.
+     */
     DeliveryTap tap(String bridge);
 
     /**

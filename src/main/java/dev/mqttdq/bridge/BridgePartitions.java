@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * The open partitions of a bridge. New messages go to the current generation; earlier generations come first on each topic ({@link BridgeLogs.Layout}). Thread-safe.
+ * The open partitions of a bridge. New messages go to the current generation; earlier generations come first on each
+ * topic ({@link BridgeLogs.Layout}). Thread-safe.
  */
 final class BridgePartitions {
 
@@ -74,7 +75,10 @@ final class BridgePartitions {
                 LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters);
     }
 
-    /** Opens with the first dead letter. It has separate counters, because the bridge has already counted a dead letter as dropped. */
+    /**
+     * Opens with the first dead letter. It has separate counters, because the bridge has already counted a dead letter
+     * as dropped.
+     */
     static DeadLetters deadLetters(String bridge, LogId log, long maxBytes, BridgeContext context) {
         return new DeadLetters(
                 context.engine().logs().exists(log),
@@ -95,7 +99,9 @@ final class BridgePartitions {
                 .waitingWhenFull(queue.whenFull() == StorageSettings.WhenFull.WAIT);
     }
 
-    /** Opens all partitions in parallel. Completes normally even if some fail, so that the caller can close the others. */
+    /**
+     * Opens all partitions in parallel. Completes normally even if some fail, so that the caller can close the others.
+     */
     static CompletableFuture<BridgePartitions> open(
             BridgeSettings settings, LogId root, BridgeContext context, QueueCounters counters) {
         BridgeLogs.Layout layout = context.engine().bridgeLogs().prepare(root, settings.bufferPoolSize());
@@ -133,7 +139,9 @@ final class BridgePartitions {
                 });
     }
 
-    /** A failure to open the delivered messages does not stop the bridge, because delivery matters more than a replay. */
+    /**
+     * A failure to open the delivered messages does not stop the bridge, because delivery matters more than a replay.
+     */
     private CompletableFuture<?> openDelivered(BridgeSettings settings, LogId log, Opener opener) {
         CompletableFuture<?> done = CompletableFuture.completedFuture(null);
         try {

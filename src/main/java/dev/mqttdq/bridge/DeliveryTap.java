@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/** Passes a bridge's delivered messages to observers. They run on the connectors' threads, and must not block. Thread-safe. */
+/**
+ * Passes a bridge's delivered messages to observers. They run on the connectors' threads, and must not block.
+ * Thread-safe.
+ */
 public final class DeliveryTap {
 
     private final List<Consumer<BridgeMessage>> observers = new CopyOnWriteArrayList<>();

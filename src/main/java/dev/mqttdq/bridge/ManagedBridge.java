@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A configured bridge, running or not. Its queue is opened if it is enabled, and purged otherwise. Its counters and pause flag survive
- * rebuilds. Belongs to the thread {@code bridge-manager}; any thread may read its state.
+ * A configured bridge, running or not. Its queue is opened if it is enabled, and purged otherwise. Its counters and
+ * pause flag survive rebuilds. Belongs to the thread {@code bridge-manager}; any thread may read its state.
  */
 final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
 

@@ -5,8 +5,8 @@ import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.engine.BridgeLogs;
 
 /**
- * Notes when a bridge's kept messages begin later than its deliveries: keeping was off, or the queue was purged. A replay must not report
- * an earlier period as complete. Only {@link #leftBehind} never blocks.
+ * Notes when a bridge's kept messages begin later than its deliveries: keeping was off, or the queue was purged. A
+ * replay must not report an earlier period as complete. Only {@link #leftBehind} never blocks.
  */
 final class MissingCopies {
 

@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires the delivered messages in orphaned queues. A removed bridge has no settings left, so its period is stored while it runs. The
- * log of its copies then stays open with that age limit, and is deleted when it is empty.
+ * Expires the delivered messages in orphaned queues. A removed bridge has no settings left, so its period is stored
+ * while it runs. The log of its copies then stays open with that age limit, and is deleted when it is empty.
  *
  * <p>Belongs to the bridge manager's thread.
  */
@@ -147,7 +147,9 @@ final class OrphanCopies {
                 RepeatedWarning.suppressed(suppressed)));
     }
 
-    /** Closes all logs, so that they can be adopted, counted or purged. A hung volume delays this only up to a timeout. */
+    /**
+     * Closes all logs, so that they can be adopted, counted or purged. A hung volume delays this only up to a timeout.
+     */
     void stop() {
         close(List.copyOf(open.keySet()));
     }

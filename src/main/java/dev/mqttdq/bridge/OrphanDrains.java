@@ -35,8 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the messages that a source broker still holds for a removed bridge into its orphaned queue, and then ends the session. The
- * removal may be a rename whose {@code renamed_from} is added later. A stopped drain resumes at the next {@link #update}.
+ * Moves the messages that a source broker still holds for a removed bridge into its orphaned queue, and then ends the
+ * session. The removal may be a rename whose {@code renamed_from} is added later. A stopped drain resumes at the next
+ * {@link #update}.
  *
  * <p>Belongs to the bridge manager's thread.
  */
@@ -98,7 +99,10 @@ final class OrphanDrains {
         }
     }
 
-    /** Closes all orphaned queues, so that they can be adopted, counted or purged. A hung volume delays this only up to a timeout. */
+    /**
+     * Closes all orphaned queues, so that they can be adopted, counted or purged. A hung volume delays this only up to
+     * a timeout.
+     */
     void stop() {
         waiter.awaitAll(running.values().stream().map(this::beginStop).toList(), LifecycleManager.Times.DEFAULT.stop());
         running.clear();

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores, for each bridge, the time before which delivered messages got no copy. Without it, a replay after a restart would report such a period
- * as complete. Its methods block.
+ * Stores, for each bridge, the time before which delivered messages got no copy. Without it, a replay after a restart
+ * would report such a period as complete. Its methods block.
  */
 final class StoredGaps {
 

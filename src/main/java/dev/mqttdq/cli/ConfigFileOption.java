@@ -23,8 +23,9 @@ import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.MapPropertySource;
 
 /**
- * Chooses the service's configuration file: {@code --config}, or else {@code mqtt-dq.config-file}, or else a default in the data
- * directory. The default is created only for an otherwise unconfigured service, so that the web UI can save a first bridge.
+ * Chooses the service's configuration file: {@code --config}, or else {@code mqtt-dq.config-file}, or else a default in
+ * the data directory. The default is created only for an otherwise unconfigured service, so that the web UI can save a
+ * first bridge.
  */
 final class ConfigFileOption implements ApplicationListener<ApplicationEnvironmentPreparedEvent> {
 

@@ -98,8 +98,8 @@ class ClusterConfiguration {
     }
 
     /**
-     * Keeps the discovery client for Kubernetes from asking the API while the service starts, which would end the start where
-     * the API refuses. It is made when peers are first looked for, and that is tried again each time.
+     * Keeps the discovery client for Kubernetes from asking the API while the service starts, which would end the start
+     * where the API refuses. It is made when peers are first looked for, and that is tried again each time.
      */
     @Bean
     static BeanFactoryPostProcessor discoveryPostponement() {

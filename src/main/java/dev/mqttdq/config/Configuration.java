@@ -26,13 +26,13 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.bind.Name;
 
 /**
- * A complete, valid configuration. Its components, and those of its nested records, define all settings: binding, validation, the reference
- * page, the schema and the API output are derived from them ({@code binding.Settings}).
+ * A complete, valid configuration. Its components, and those of its nested records, define all settings: binding,
+ * validation, the reference page, the schema and the API output are derived from them ({@code binding.Settings}).
  *
  * @param dataDir absolute
  * @param nodeName the name of this instance in a cluster
- * @param defaults The set of default values. {@code v2} is recommended; {@code v1} is compatible with the EMQX plugin. Explicit settings
- *     override both.
+ * @param defaults The set of default values. {@code v2} is recommended; {@code v1} is compatible with the EMQX plugin.
+ *     Explicit settings override both.
  * @param local the local broker, with its default server filled in
  * @param remotes by name, sorted
  * @param bridges by name, sorted
@@ -90,7 +90,9 @@ public record Configuration(
                         && notifying.at().stream().anyMatch(remotes::containsKey));
     }
 
-    /** The value for display. If it came from a variable, which may hold a secret, this is the variable's name instead. */
+    /**
+     * The value for display. If it came from a variable, which may hold a secret, this is the variable's name instead.
+     */
     public String shown(String key, String value) {
         return variables.getOrDefault(key, value);
     }
@@ -148,9 +150,9 @@ public record Configuration(
     }
 
     /**
-     * The shared subscription group of a bridge in a cluster: {@code cluster.share_group}, followed by a dot and the bridge's name if
-     * another enabled bridge subscribes to the same filter at that broker. A group gets one copy of a message, and each bridge needs its
-     * own.
+     * The shared subscription group of a bridge in a cluster: {@code cluster.share_group}, followed by a dot and the
+     * bridge's name if another enabled bridge subscribes to the same filter at that broker. A group gets one copy of a
+     * message, and each bridge needs its own.
      */
     public String shareGroup(BridgeSettings bridge) {
         boolean doubled = bridges.values().stream()

@@ -12,7 +12,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads {@code engine.kafka.plugin_dir}. Only startup does, because a configuration check may run where the directory is absent. */
+/**
+ * Reads {@code engine.kafka.plugin_dir}. Only startup does, because a configuration check may run where the directory
+ * is absent.
+ */
 public final class PluginDirectory {
     private static final Logger log = LoggerFactory.getLogger(PluginDirectory.class);
 

@@ -10,8 +10,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * Reads files that a configuration names. A configuration may name any path, also through the API, so this rejects devices and pipes, which
- * can be endless, and files larger than any certificate or configuration.
+ * Reads files that a configuration names. A configuration may name any path, also through the API, so this rejects
+ * devices and pipes, which can be endless, and files larger than any certificate or configuration.
  */
 public final class RegularFile {
 

@@ -43,7 +43,8 @@ public record Route(
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String batchTopic) {
 
     /**
-     * The routes of a message with this topic: one for each bridge that subscribes to it at that broker, sorted by name.
+     * The routes of a message with this topic: one for each bridge that subscribes to it at that broker, sorted by
+     * name.
      *
      * @param broker where it is published: {@code local}, {@code listener}, or a remote
      * @throws IllegalArgumentException if the topic is not a valid topic name (MQTT 5.0 section 4.7.3)
@@ -70,7 +71,10 @@ public record Route(
                 .toList();
     }
 
-    /** The topic that the source broker sees. With {@code unbatch}, that is the longest matching start of the message's topic. */
+    /**
+     * The topic that the source broker sees. With {@code unbatch}, that is the longest matching start of the message's
+     * topic.
+     */
     private static String onWire(BridgeSettings bridge, String topic) {
         for (int end = topic.lastIndexOf('/'); bridge.unbatch() && end > 0; end = topic.lastIndexOf('/', end - 1)) {
             if (bridge.filterTopic().matches(topic.substring(0, end))) {

@@ -7,8 +7,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client IDs of a bridge's connectors, stable across restarts: the prefix, in a cluster a hash of the node name, and the
- * connector's index. MQTT 3.1 allows 23 bytes (section 3.1), so a longer ID is truncated and kept unique by a hash of its prefix.
+ * The client IDs of a bridge's connectors, stable across restarts: the prefix, in a cluster a hash of the node name,
+ * and the connector's index. MQTT 3.1 allows 23 bytes (section 3.1), so a longer ID is truncated and kept unique by a
+ * hash of its prefix.
  */
 final class ClientIds {
 

@@ -4,9 +4,9 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.flow.Bottleneck;
 
 /**
- * Decides whether a connector needs a connection of its own. With {@code connect_on_demand}, the connectors of a bridge share one, and
- * each opens another only while it has a backlog. Partitions never change their connector, so the order per topic holds. Belongs to
- * the connector's loop, which samples once a second.
+ * Decides whether a connector needs a connection of its own. With {@code connect_on_demand}, the connectors of a bridge
+ * share one, and each opens another only while it has a backlog. Partitions never change their connector, so the order
+ * per topic holds. Belongs to the connector's loop, which samples once a second.
  */
 final class ConnectionDemand {
 
@@ -60,7 +60,9 @@ final class ConnectionDemand {
         }
     }
 
-    /** The remote may limit the number of connections, so the connector shares again and waits longer for its next try. */
+    /**
+     * The remote may limit the number of connections, so the connector shares again and waits longer for its next try.
+     */
     void connectFailed() {
         if (wantsOwn && !shared) {
             wantsOwn = false;

@@ -32,11 +32,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.Assert;
 
 /**
- * Publishes some partitions through one connection, at least once and in order per topic. It manages the connection and its {@link ConnectorState}, and the {@link Sender} moves the messages. Messages that are in flight when the connection closes are read from disk
- * again, unless the session is resumed.
+ * Publishes some partitions through one connection, at least once and in order per topic. It manages the connection and
+ * its {@link ConnectorState}, and the {@link Sender} moves the messages. Messages that are in flight when the
+ * connection closes are read from disk again, unless the session is resumed.
  *
- * <p>Belongs to a loop on the connection's I/O thread. Any thread may call {@link #snapshot}, {@link #flowStats} and {@link
- * #lastProgressNanos}.
+ * <p>Belongs to a loop on the connection's I/O thread. Any thread may call {@link #snapshot}, {@link #flowStats} and
+ * {@link #lastProgressNanos}.
  */
 final class Connector implements ConnectionListener<PublishingConnection>, Sender.Owner {
 

@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.messaging.MessageChannel;
 
 /**
- * The connectors of one bridge; partition i is published through connector i mod {@code pool_size}. May be called from any
- * thread.
+ * The connectors of one bridge; partition i is published through connector i mod {@code pool_size}. May be called from
+ * any thread.
  */
 public final class ConnectorPool {
 
@@ -51,7 +51,8 @@ public final class ConnectorPool {
 
     /**
      * @param generations the partitions by index: those of earlier generations, oldest first, then the current ones
-     * @param outbound the start of the outbound flow, which ends at a {@code RemotePublisher} with a {@link dev.mqttdq.egress.retry.RetryAdvice}
+     * @param outbound the start of the outbound flow, which ends at a {@code RemotePublisher} with a
+     *     {@link dev.mqttdq.egress.retry.RetryAdvice}
      */
     public ConnectorPool(
             BridgeSettings settings,

@@ -65,7 +65,9 @@ public record ConnectorSnapshot(
                 problem == null ? other.cause : cause);
     }
 
-    /** Adjusts the counts to the messages that its partitions have dispatched, and whose settlement is not on disk yet. */
+    /**
+     * Adjusts the counts to the messages that its partitions have dispatched, and whose settlement is not on disk yet.
+     */
     public ConnectorSnapshot withDispatched(long messages) {
         long unsent = Math.min(messages, backlog);
         return new ConnectorSnapshot(index, status, unsent, messages - unsent, reconnects, problem, server, cause);

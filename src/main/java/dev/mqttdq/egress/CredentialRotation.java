@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Reconnects a pool one connection at a time after its credentials or certificates have changed. If the new ones do not work, the
- * rotation stops at the first connection and the others keep publishing. Not thread-safe.
+ * Reconnects a pool one connection at a time after its credentials or certificates have changed. If the new ones do not
+ * work, the rotation stops at the first connection and the others keep publishing. Not thread-safe.
  */
 final class CredentialRotation {
 
@@ -13,7 +13,10 @@ final class CredentialRotation {
     private int position;
     private int generation;
 
-    /** @param reconnectors each reconnects one connection, and runs its argument on this object's thread when that has succeeded */
+    /**
+     * @param reconnectors each reconnects one connection, and runs its argument on this object's thread when that has
+     *     succeeded
+     */
     CredentialRotation(List<Consumer<Runnable>> reconnectors) {
         this.reconnectors = reconnectors;
     }

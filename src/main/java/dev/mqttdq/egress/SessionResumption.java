@@ -13,10 +13,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a connector resumes its session ({@code remote_session = persistent}). A session is resumed only to complete the
- * exchanges that a disconnect interrupted, and only if its {@link SessionMarker} proves that it is the same one. New messages always use
- * a session that started empty: a broker that still held one of their packet IDs, after our restart or its own, would acknowledge and
- * discard them. Belongs to the connector's loop.
+ * Decides when a connector resumes its session ({@code remote_session = persistent}). A session is resumed only to
+ * complete the exchanges that a disconnect interrupted, and only if its {@link SessionMarker} proves that it is the
+ * same one. New messages always use a session that started empty: a broker that still held one of their packet IDs,
+ * after our restart or its own, would acknowledge and discard them. Belongs to the connector's loop.
  */
 final class SessionResumption {
 
@@ -134,7 +134,9 @@ final class SessionResumption {
         return enabled;
     }
 
-    /** The connection closed with QoS 2 messages in flight. Returns why they cannot be resumed, or null to keep them. */
+    /**
+     * The connection closed with QoS 2 messages in flight. Returns why they cannot be resumed, or null to keep them.
+     */
     @Nullable
     String suspend() {
         next = Step.CLEAN_START;

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Every change to stored data goes through this seam, so that tests can fill the disk, break it or cut its power. Thread-safe. */
+/**
+ * Every change to stored data goes through this seam, so that tests can fill the disk, break it or cut its power.
+ * Thread-safe.
+ */
 public interface Disk {
 
     Disk REAL = new Disk() {};
@@ -71,8 +74,8 @@ public interface Disk {
     }
 
     /**
-     * Creates a private directory and its missing parents. Each is made durable, or a power failure could take all files below it. That
-     * includes the last one that exists: an earlier attempt may have ended before its fsync.
+     * Creates a private directory and its missing parents. Each is made durable, or a power failure could take all
+     * files below it. That includes the last one that exists: an earlier attempt may have ended before its fsync.
      */
     default void createDirectories(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
@@ -109,8 +112,8 @@ public interface Disk {
     }
 
     /**
-     * The space that storing leaves free for settlements and other programs: 16 MB, at most 1/32 of the volume, and none if its size
-     * is unknown.
+     * The space that storing leaves free for settlements and other programs: 16 MB, at most 1/32 of the volume, and
+     * none if its size is unknown.
      */
     default long reserveBytes(Path directory) {
         return Math.min(RESERVE_BYTES, directory.toFile().getTotalSpace() / 32);

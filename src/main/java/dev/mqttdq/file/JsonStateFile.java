@@ -15,8 +15,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A small versioned JSON file with state that the service can run without, so failures are logged and not thrown. A file of a
- * newer version is neither read nor replaced. Not thread-safe.
+ * A small versioned JSON file with state that the service can run without, so failures are logged and not thrown. A
+ * file of a newer version is neither read nor replaced. Not thread-safe.
  */
 public final class JsonStateFile<T> {
 

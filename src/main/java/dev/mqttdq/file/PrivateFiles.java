@@ -8,8 +8,8 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /**
- * Creates files and directories that only the service's user can read, whatever the umask. Existing ones keep their permissions. File
- * systems without POSIX permissions use their defaults.
+ * Creates files and directories that only the service's user can read, whatever the umask. Existing ones keep their
+ * permissions. File systems without POSIX permissions use their defaults.
  */
 public final class PrivateFiles {
 

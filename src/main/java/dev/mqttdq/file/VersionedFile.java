@@ -17,8 +17,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A file that is replaced atomically, so that a reader finds the old or the new content even after a power failure. The last {@value
- * #KEPT} versions are kept beside it as {@code <name>.<number>.bak}; the highest number is the latest.
+ * A file that is replaced atomically, so that a reader finds the old or the new content even after a power failure. The
+ * last {@value #KEPT} versions are kept beside it as {@code <name>.<number>.bak}; the highest number is the latest.
  */
 public final class VersionedFile {
 

@@ -41,8 +41,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the sites' status messages for one configuration. Status messages are retained and repeated, so it uses a clean session and
- * QoS 0. Every instance of a cluster has its own, and so knows all sites. Its state belongs to its loop, which may block on storage.
+ * Receives the sites' status messages for one configuration. Status messages are retained and repeated, so it uses a
+ * clean session and QoS 0. Every instance of a cluster has its own, and so knows all sites. Its state belongs to its
+ * loop, which may block on storage.
  */
 final class FleetSubscriber implements ConnectionListener<SubscribingConnection>, MessageListener {
 
@@ -158,7 +159,8 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         store.load().forEach(table::restore);
         savedChanges = table.changes();
         if (broker.address() == null) {
-            problem = "the server of " + broker.displayName() + " is " + broker.server() + ", and that variable is not set";
+            problem = "the server of " + broker.displayName() + " is " + broker.server()
+                    + ", and that variable is not set";
             return;
         }
         problem = "connecting to " + broker.displayName();

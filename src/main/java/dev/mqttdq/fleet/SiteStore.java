@@ -24,8 +24,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Keeps the sites across restarts, as gzipped JSON in the catalog. They are spread over several documents, because a Kafka record
- * holds only 1 MB. Instances that share a catalog see the same messages, so any of them may overwrite a document. Belongs to one thread.
+ * Keeps the sites across restarts, as gzipped JSON in the catalog. They are spread over several documents, because a
+ * Kafka record holds only 1 MB. Instances that share a catalog see the same messages, so any of them may overwrite a
+ * document. Belongs to one thread.
  */
 final class SiteStore {
 

@@ -32,7 +32,10 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Turns untrusted status messages into a bounded table of sites. One thread changes it; any thread may call {@link #view}. */
+/**
+ * Turns untrusted status messages into a bounded table of sites. One thread changes it; any thread may call
+ * {@link #view}.
+ */
 final class SiteTable {
 
     private static final Logger log = LoggerFactory.getLogger(SiteTable.class);
@@ -40,7 +43,10 @@ final class SiteTable {
     private static final int MAX_NAME_LENGTH = 200;
     private static final int MAX_REPLACED = 8;
 
-    /** A scrape has this many lines for each site and for each bridge. Each repeats their names, beside about this many bytes. */
+    /**
+     * A scrape has this many lines for each site and for each bridge. Each repeats their names, beside about this many
+     * bytes.
+     */
     private static final int SITE_SERIES = 6;
 
     private static final int BRIDGE_SERIES = 7;
@@ -265,7 +271,10 @@ final class SiteTable {
         return true;
     }
 
-    /** Estimates the size of a site in a Prometheus scrape, plus its texts. A scrape is built in memory, and exceeds the table itself. */
+    /**
+     * Estimates the size of a site in a Prometheus scrape, plus its texts. A scrape is built in memory, and exceeds the
+     * table itself.
+     */
     private static long weight(@Nullable Site site) {
         if (site == null) {
             return 0;

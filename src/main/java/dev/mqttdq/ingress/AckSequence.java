@@ -8,8 +8,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pending acknowledgements of one connection. They are sent in the order of arrival (MQTT 5.0 section 4.6), each when its message
- * and all earlier ones are stored or skipped. Thread-safe.
+ * The pending acknowledgements of one connection. They are sent in the order of arrival (MQTT 5.0 section 4.6), each
+ * when its message and all earlier ones are stored or skipped. Thread-safe.
  */
 final class AckSequence {
 

@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Collects received messages for up to {@code queue.commit_interval}, so that they are stored with one fsync. Thread-safe.
+ * Collects received messages for up to {@code queue.commit_interval}, so that they are stored with one fsync.
+ * Thread-safe.
  *
- * <p>A broker stops sending at its in-flight limit, and drops messages once its queue behind that limit is full. It does not announce the
- * limit. The window therefore closes early whenever messages are unacknowledged and the next one is overdue.
+ * <p>A broker stops sending at its in-flight limit, and drops messages once its queue behind that limit is full. It
+ * does not announce the limit. The window therefore closes early whenever messages are unacknowledged and the next one
+ * is overdue.
  *
  * <p>A wait that ends with a single message has saved no write. After each such wait in a row, twice as many single
  * messages pass at once, so a publisher that awaits each acknowledgement keeps its speed.
@@ -29,7 +31,10 @@ final class CommitWindow {
     /** Without a sign of a limit, a shorter silence is only irregular traffic. */
     private static final long MIN_SILENCE_NANOS = Duration.ofMillis(100).toNanos();
 
-    /** Bounds a stall however slow the source was before. A default queue of 1,000 messages outlasts it at up to 1,000 per second. */
+    /**
+     * Bounds a stall however slow the source was before. A default queue of 1,000 messages outlasts it at up to 1,000
+     * per second.
+     */
     private static final long MAX_SILENCE_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** A larger batch would save no further writes. */
@@ -77,7 +82,8 @@ final class CommitWindow {
     /**
      * Adds the messages of one read.
      *
-     * @param packets the QoS 1 and 2 packets of that read, including skipped ones, whose acknowledgements wait in the same sequence
+     * @param packets the QoS 1 and 2 packets of that read, including skipped ones, whose acknowledgements wait in the
+     *     same sequence
      */
     synchronized void add(List<Arrival> arrivals, long bytes, int packets) {
         if (held.isEmpty() && arrivals.isEmpty()) {

@@ -10,9 +10,9 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Examines the messages that carry this site's tag and the tagged content. Such a message on another topic is either an echo whose topic
- * a broker has rewritten, or a reply with the payload of its request. It counts as a reply only with evidence, because a forwarded echo
- * can loop. Thread-safe.
+ * Examines the messages that carry this site's tag and the tagged content. Such a message on another topic is either an
+ * echo whose topic a broker has rewritten, or a reply with the payload of its request. It counts as a reply only with
+ * evidence, because a forwarded echo can loop. Thread-safe.
  */
 public final class Echoes {
 
@@ -23,7 +23,9 @@ public final class Echoes {
     private final ClientRuntime runtime;
     private final SourceMonitor monitor;
     private final long startNanos;
-    /** The tags that have come back on their own topic, oldest first. The broker has evidently not rewritten that topic. */
+    /**
+     * The tags that have come back on their own topic, oldest first. The broker has evidently not rewritten that topic.
+     */
     private final Set<SiteTag> returned = new LinkedHashSet<>();
 
     public Echoes(ClientRuntime runtime, SourceMonitor monitor) {
@@ -57,7 +59,9 @@ public final class Echoes {
         }
     }
 
-    /** An earlier run of this instance has another ID too, but it cannot have forwarded anything since this one started. */
+    /**
+     * An earlier run of this instance has another ID too, but it cannot have forwarded anything since this one started.
+     */
     private boolean isOfAnotherInstance(SiteTag.Run run) {
         if (run.id() == runtime.network().runId()) {
             return false;

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the outcome of received messages. It counts and logs those that are dropped before they reach a partition, which therefore
- * cannot count them. Thread-safe.
+ * Records the outcome of received messages. It counts and logs those that are dropped before they reach a partition,
+ * which therefore cannot count them. Thread-safe.
  */
 public final class EnqueueCounter {
 

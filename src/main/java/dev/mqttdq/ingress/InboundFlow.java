@@ -17,8 +17,9 @@ import org.springframework.integration.dsl.context.IntegrationFlowContext.Integr
 import org.springframework.integration.endpoint.MessageProducerSupport;
 
 /**
- * Assembles and stops the path from a source to storage, for a bridge, a message queue or the queue of a removed bridge. The
- * caller owns the loop and the partitions, and closes them after {@link #stop}, so that no message arrives at a closed store.
+ * Assembles and stops the path from a source to storage, for a bridge, a message queue or the queue of a removed
+ * bridge. The caller owns the loop and the partitions, and closes them after {@link #stop}, so that no message arrives
+ * at a closed store.
  *
  * <p>Belongs to the thread that starts and stops its owner, which must not be the loop.
  */
@@ -47,7 +48,8 @@ public final class InboundFlow {
     /**
      * Where the messages go.
      *
-     * @param maxPendingBytes limits the messages between the socket and storage, in addition to the flow's share of the heap
+     * @param maxPendingBytes limits the messages between the socket and storage, in addition to the flow's share of the
+     *     heap
      */
     public record Target(List<PartitionChannel> channels, EnqueueCounter enqueued, long maxPendingBytes) {
 
@@ -117,8 +119,8 @@ public final class InboundFlow {
     }
 
     /**
-     * Stops reading, and waits briefly until all received messages are stored and acknowledged. Without this step, the broker
-     * redelivers them on the next connection.
+     * Stops reading, and waits briefly until all received messages are stored and acknowledged. Without this step, the
+     * broker redelivers them on the next connection.
      */
     public void drain() throws InterruptedException {
         adapter.drain(DRAIN_TIMEOUT);

@@ -19,12 +19,13 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The adapter for a source broker. It connects a {@link SourceSession} to a {@link Receiver}.
  *
- * <p>A QoS 1 or 2 message is acknowledged only after it is stored, in the order of arrival. The broker redelivers those that were
- * unacknowledged when the connection closed or the process exited; a QoS 0 message that was not stored by then is lost, as MQTT allows.
- * Messages are passed on in the broker's order. Their memory is bounded at every QoS: at the limit, the socket is no longer read.
+ * <p>A QoS 1 or 2 message is acknowledged only after it is stored, in the order of arrival. The broker redelivers those
+ * that were unacknowledged when the connection closed or the process exited; a QoS 0 message that was not stored by
+ * then is lost, as MQTT allows. Messages are passed on in the broker's order. Their memory is bounded at every QoS: at
+ * the limit, the socket is no longer read.
  *
- * <p>Any thread may call, except where a method says otherwise. Messages pass on the connection's thread, and the session runs on the
- * loop.
+ * <p>Any thread may call, except where a method says otherwise. Messages pass on the connection's thread, and the
+ * session runs on the loop.
  */
 public final class IngressAdapter extends SourceAdapter {
 
@@ -114,8 +115,9 @@ public final class IngressAdapter extends SourceAdapter {
     }
 
     /**
-     * Unsubscribes, stores the broker's backlog for this session, and then ends the session. This has no timeout and continues across
-     * reconnects; {@link IngressState#presence} reports the progress. It may be called before the start, and repeatedly.
+     * Unsubscribes, stores the broker's backlog for this session, and then ends the session. This has no timeout and
+     * continues across reconnects; {@link IngressState#presence} reports the progress. It may be called before the
+     * start, and repeatedly.
      */
     @Override
     public void leave() {

@@ -17,8 +17,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Decides which received messages are stored, and counts those that are dropped. A rejected message is acknowledged, because the broker
- * would otherwise redeliver it forever. Belongs to the connection's thread, except where a method says otherwise.
+ * Decides which received messages are stored, and counts those that are dropped. A rejected message is acknowledged,
+ * because the broker would otherwise redeliver it forever. Belongs to the connection's thread, except where a method
+ * says otherwise.
  */
 final class MessageFilter {
 

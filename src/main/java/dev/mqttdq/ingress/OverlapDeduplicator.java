@@ -19,12 +19,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Removes the duplicates that overlapping filters cause. A broker may send one copy of a message for each matching filter, each with
- * that filter's subscription identifier, or a single copy with all identifiers (MQTT 5.0 section 3.3.4).
+ * Removes the duplicates that overlapping filters cause. A broker may send one copy of a message for each matching
+ * filter, each with that filter's subscription identifier, or a single copy with all identifiers (MQTT 5.0 section
+ * 3.3.4).
  *
- * <p>A message is a duplicate if an accepted message had the same topic and payload, and its copy for this filter is still missing.
- * Identical messages are therefore accepted as often as they were published. A copy that arrives more than {@value #WINDOW} messages
- * later counts as a new message. Belongs to the connection's thread.
+ * <p>A message is a duplicate if an accepted message had the same topic and payload, and its copy for this filter is
+ * still missing. Identical messages are therefore accepted as often as they were published. A copy that arrives more
+ * than {@value #WINDOW} messages later counts as a new message. Belongs to the connection's thread.
  */
 final class OverlapDeduplicator {
 

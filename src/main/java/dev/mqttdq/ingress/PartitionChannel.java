@@ -18,8 +18,8 @@ import org.springframework.integration.router.RecipientListRouter;
 import org.springframework.messaging.Message;
 
 /**
- * A partition as a message channel. It appends those messages of a batch whose topics belong to it. Sending does not block; each
- * {@link Arrival} is notified when it is durable. Thread-safe.
+ * A partition as a message channel. It appends those messages of a batch whose topics belong to it. Sending does not
+ * block; each {@link Arrival} is notified when it is durable. Thread-safe.
  */
 public final class PartitionChannel extends AbstractMessageChannel {
 

@@ -6,9 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Recognizes a QoS 2 message that the broker redelivers on a resumed session because our PUBREC did not reach it. The packet ID alone
- * would do by the specification. The DUP flag and a checksum are compared too, so that a broker that reuses an ID early cannot cause a
- * loss. Bounded by the number of packet IDs; belongs to the session's I/O thread.
+ * Recognizes a QoS 2 message that the broker redelivers on a resumed session because our PUBREC did not reach it. The
+ * packet ID alone would do by the specification. The DUP flag and a checksum are compared too, so that a broker that
+ * reuses an ID early cannot cause a loss. Bounded by the number of packet IDs; belongs to the session's I/O thread.
  */
 final class Qos2Deduplicator {
 

@@ -31,8 +31,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns received packets into {@link Arrival}s, and tracks their memory and acknowledgements until they are stored. Packets arrive on
- * the connection's thread, which must not block; their outcomes arrive on the partitions' threads.
+ * Turns received packets into {@link Arrival}s, and tracks their memory and acknowledgements until they are stored.
+ * Packets arrive on the connection's thread, which must not block; their outcomes arrive on the partitions' threads.
  */
 final class Receiver implements Intake {
 
@@ -160,7 +160,9 @@ final class Receiver implements Intake {
         return true;
     }
 
-    /** Starts a sequence at the first message of a connection, which can arrive before the session is notified of it. */
+    /**
+     * Starts a sequence at the first message of a connection, which can arrive before the session is notified of it.
+     */
     private AckSequence sequence(SubscribingConnection connection) {
         AckSequence sequence = acknowledgements;
         if (sequence == null || sequence.connection() != connection) {

@@ -56,8 +56,8 @@ public abstract class SourceAdapter extends MessageProducerSupport {
     public abstract CompletableFuture<Void> subscribed();
 
     /**
-     * Stops taking new messages, and stores those that the source still holds. {@link IngressState#presence} reports the
-     * progress. It may be called before the start, and repeatedly.
+     * Stops taking new messages, and stores those that the source still holds. {@link IngressState#presence} reports
+     * the progress. It may be called before the start, and repeatedly.
      */
     public abstract void leave();
 
@@ -67,7 +67,9 @@ public abstract class SourceAdapter extends MessageProducerSupport {
     /** Stops reading for good, and waits until all received messages are stored. Never call it on the loop. */
     abstract void drain(Duration timeout) throws InterruptedException;
 
-    /** Topics are spread over partitions, so they do not keep their order among each other. Call it before the start. */
+    /**
+     * Topics are spread over partitions, so they do not keep their order among each other. Call it before the start.
+     */
     public void expectSeveralPartitions() {
         filter.expectSeveralPartitions();
     }

@@ -1,8 +1,9 @@
 package dev.mqttdq.ingress;
 
 /**
- * Notices that the broker's in-flight limit, not the publishers, sets the pace: the number of unacknowledged messages keeps peaking at
- * the same small value. The broker is then queueing, and one with a queue limit may be dropping. Belongs to the I/O thread.
+ * Notices that the broker's in-flight limit, not the publishers, sets the pace: the number of unacknowledged messages
+ * keeps peaking at the same small value. The broker is then queueing, and one with a queue limit may be dropping.
+ * Belongs to the I/O thread.
  */
 final class WindowSaturation {
 
@@ -11,7 +12,10 @@ final class WindowSaturation {
 
     private static final int BLOCKS = 3;
 
-    /** The smallest default in-flight limit among common brokers. Smaller steady peaks come from publishers that send in batches. */
+    /**
+     * The smallest default in-flight limit among common brokers. Smaller steady peaks come from publishers that send in
+     * batches.
+     */
     private static final int MIN_CEILING = 20;
 
     private int messages;

@@ -201,7 +201,10 @@ final class Functions {
         };
     }
 
-    /** The first argument that evaluates to a non-empty string. The last one is the fallback, even if it is empty or fails. */
+    /**
+     * The first argument that evaluates to a non-empty string. The last one is the fallback, even if it is empty or
+     * fails.
+     */
     private static Node.Text coalesce(List<Argument> arguments) {
         List<Node.Text> choices = arguments.stream().map(Argument::text).toList();
         Node.Text last = choices.get(choices.size() - 1);

@@ -1,8 +1,8 @@
 package dev.mqttdq.key;
 
 /**
- * Thrown if a message has no key. The text gives the reason without quoting the payload. Has no stack trace, because it may occur for every
- * message.
+ * Thrown if a message has no key. The text gives the reason without quoting the payload. Has no stack trace, because it
+ * may occur for every message.
  */
 public final class KeyEvaluationException extends RuntimeException {
 

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An expression that derives the key of a message in a last-value queue. Immutable and thread-safe.
  *
- * <p>Evaluation is deterministic, needs time and memory at most linear in the message size, and makes no external calls. It returns a key,
- * possibly empty, or throws a {@link KeyEvaluationException}.
+ * <p>Evaluation is deterministic, needs time and memory at most linear in the message size, and makes no external
+ * calls. It returns a key, possibly empty, or throws a {@link KeyEvaluationException}.
  */
 public final class KeyExpression {
 
@@ -57,8 +57,8 @@ public final class KeyExpression {
     }
 
     /**
-     * Whether it uses the publisher's client ID or user name ({@code message.from}, {@code message.headers.username}), which only some
-     * local brokers provide.
+     * Whether it uses the publisher's client ID or user name ({@code message.from}, {@code message.headers.username}),
+     * which only some local brokers provide.
      */
     public boolean usesPublisher() {
         return usesPublisher;

@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
  * list       = '[' [ expression { ',' expression } ] ']'
  * </pre>
  *
- * A quoted string ends at the next quote of the same kind and has no escapes, so a regular expression is written verbatim.
+ * A quoted string ends at the next quote of the same kind and has no escapes, so a regular expression is written
+ * verbatim.
  */
 final class Parser {
 

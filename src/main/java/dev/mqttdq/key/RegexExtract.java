@@ -9,21 +9,27 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The function {@code regex_extract}: the groups of the first match, or the whole match if the pattern has none. RE2 matches in time linear
- * in text and program; both are bounded here.
+ * The function {@code regex_extract}: the groups of the first match, or the whole match if the pattern has none. RE2
+ * matches in time linear in text and program; both are bounded here.
  */
 final class RegexExtract {
 
     /** Maximum input length in characters; enough for every topic. */
     static final int MAX_TEXT = 65_536;
 
-    /** Maximum program size in RE2 instructions: roughly one per character of the pattern, with counted repetitions expanded. */
+    /**
+     * Maximum program size in RE2 instructions: roughly one per character of the pattern, with counted repetitions
+     * expanded.
+     */
     static final int MAX_PROGRAM = 1_000;
 
     /** Maximum estimated program size, in the same unit, for a pattern to be compiled and measured at all. */
     private static final double MAX_EXPANSION = 100_000;
 
-    /** Matches a counted repetition, and whether it may apply to a group, even across an empty quotation. Only those multiply. */
+    /**
+     * Matches a counted repetition, and whether it may apply to a group, even across an empty quotation. Only those
+     * multiply.
+     */
     private static final Pattern COUNT = Pattern.compile("(\\)|\\\\E)?\\{([0-9]+)(?:,([0-9]*))?\\}");
 
     private RegexExtract() {}
@@ -55,7 +61,9 @@ final class RegexExtract {
         return pattern;
     }
 
-    /** An upper bound for how often a character of the pattern is repeated in the program. RE2/J itself has no limit. */
+    /**
+     * An upper bound for how often a character of the pattern is repeated in the program. RE2/J itself has no limit.
+     */
     private static double expansion(String written) {
         double nested = 1;
         double innermost = 1;

@@ -15,7 +15,9 @@ public interface Drainable {
 
     Kind kind();
 
-    /** Unsubscribes all, including those added later. Each still stores the messages in its broker session. Idempotent. */
+    /**
+     * Unsubscribes all, including those added later. Each still stores the messages in its broker session. Idempotent.
+     */
     void drain();
 
     /** Whether any is not draining, as before {@link #drain} or after a resume. */

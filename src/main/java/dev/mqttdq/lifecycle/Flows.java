@@ -27,8 +27,8 @@ import org.springframework.integration.graph.SendTimersAware;
 import org.springframework.stereotype.Component;
 
 /**
- * Registers Spring Integration flows, and builds their graph on demand for {@code /actuator/integrationgraph}. Both are synchronized,
- * because flows change at runtime and the framework cannot graph a partly registered one.
+ * Registers Spring Integration flows, and builds their graph on demand for {@code /actuator/integrationgraph}. Both are
+ * synchronized, because flows change at runtime and the framework cannot graph a partly registered one.
  */
 @Component
 public class Flows extends IntegrationGraphServer implements InboundFlow.Registry {
@@ -54,7 +54,9 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
         return rebuild();
     }
 
-    /** Adds what the framework cannot see: a bridge's connectors read its partitions, and write to its outbound flow. */
+    /**
+     * Adds what the framework cannot see: a bridge's connectors read its partitions, and write to its outbound flow.
+     */
     @Override
     public synchronized Graph rebuild() {
         Graph graph = super.rebuild();

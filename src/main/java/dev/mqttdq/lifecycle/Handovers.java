@@ -10,7 +10,10 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stops the units whose lease has changed, and gives them their new one. A handover never unsubscribes or purges. Belongs to the manager's thread. */
+/**
+ * Stops the units whose lease has changed, and gives them their new one. A handover never unsubscribes or purges.
+ * Belongs to the manager's thread.
+ */
 final class Handovers<M extends Managed<?, ?>> {
     private static final Logger log = LoggerFactory.getLogger(Handovers.class);
 

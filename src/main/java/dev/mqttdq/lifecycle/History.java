@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * The last 24 hours of each bridge or queue of this instance, with one point per minute. It is stored in two small files, one per UTC
- * day. Minutes in which nothing changed are written only once an hour, to spare flash storage. If the files cannot be written, the history lasts until the process ends. Thread-safe.
+ * The last 24 hours of each bridge or queue of this instance, with one point per minute. It is stored in two small
+ * files, one per UTC day. Minutes in which nothing changed are written only once an hour, to spare flash storage. If
+ * the files cannot be written, the history lasts until the process ends. Thread-safe.
  */
 public final class History implements AutoCloseable {
 

@@ -44,12 +44,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Reconciles all bridges, or all message queues, with the configuration, and touches only those that changed. A unit that fails or opens
- * slowly blocks no other, and failures are retried. A directory is never opened or deleted while its previous user is stopping. Unused
- * broker sessions are ended.
+ * Reconciles all bridges, or all message queues, with the configuration, and touches only those that changed. A unit
+ * that fails or opens slowly blocks no other, and failures are retried. A directory is never opened or deleted while
+ * its previous user is stopping. Unused broker sessions are ended.
  *
- * <p>All changes run on one thread, {@code <kind>-manager}, which starts with its first task. A configuration change before {@link
- * #start} is applied by it. A manager is started only once.
+ * <p>All changes run on one thread, {@code <kind>-manager}, which starts with its first task. A configuration change
+ * before {@link #start} is applied by it. A manager is started only once.
  */
 public abstract class LifecycleManager<M extends Managed<?, ?>>
         implements SmartLifecycle, DataPath, ConfigurationListener, Drainable {

@@ -19,11 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A configured bridge or message queue, running or not. Its counters and drain state survive rebuilds. Log lines name it by {@link
- * #toString}.
+ * A configured bridge or message queue, running or not. Its counters and drain state survive rebuilds. Log lines name
+ * it by {@link #toString}.
  *
- * <p>Confined to the thread of its {@link LifecycleManager}. Any thread may read its state, and {@link #stop} only needs exclusive
- * access.
+ * <p>Confined to the thread of its {@link LifecycleManager}. Any thread may read its state, and {@link #stop} only
+ * needs exclusive access.
  *
  * @param <S> its open storage
  * @param <R> its running form

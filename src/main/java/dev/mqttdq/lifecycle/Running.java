@@ -9,7 +9,10 @@ public interface Running extends QueueContents {
     /** Begins to receive and deliver messages. */
     void start();
 
-    /** Unsubscribes, stores the messages in its broker session and ends that session. Delivery continues. May precede the start. */
+    /**
+     * Unsubscribes, stores the messages in its broker session and ends that session. Delivery continues. May precede
+     * the start.
+     */
     void leave();
 
     /** Blocks for a few seconds at most. Stored messages stay on disk. */

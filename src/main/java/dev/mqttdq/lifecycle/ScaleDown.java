@@ -12,15 +12,16 @@ import org.slf4j.LoggerFactory;
 import org.springframework.stereotype.Component;
 
 /**
- * Drains this instance before it is removed. Thread-safe and non-blocking. The thread {@code scale-down} tracks the progress from the
- * first drain on.
+ * Drains this instance before it is removed. Thread-safe and non-blocking. The thread {@code scale-down} tracks the
+ * progress from the first drain on.
  *
- * <p>Each enabled bridge and each queue unsubscribes, so that other members of the share group receive new messages. It then stores the
- * messages in its broker session, and ends the session. Delivery continues until the backlog is empty or the process exits, even after
- * the deadline.
+ * <p>Each enabled bridge and each queue unsubscribes, so that other members of the share group receive new messages. It
+ * then stores the messages in its broker session, and ends the session. Delivery continues until the backlog is empty
+ * or the process exits, even after the deadline.
  *
- * <p>Messages can be lost in two ways: if no other instance subscribes, or if the broker discards a session's buffered messages on
- * UNSUBSCRIBE (MQTT 5.0 section 3.10.4), which mosquitto and HiveMQ do not. A session that might still hold messages is never ended.
+ * <p>Messages can be lost in two ways: if no other instance subscribes, or if the broker discards a session's buffered
+ * messages on UNSUBSCRIBE (MQTT 5.0 section 3.10.4), which mosquitto and HiveMQ do not. A session that might still hold
+ * messages is never ended.
  */
 @Component
 public class ScaleDown implements AutoCloseable {
@@ -41,8 +42,8 @@ public class ScaleDown implements AutoCloseable {
     }
 
     /**
-     * Begins a drain and returns at once. A repeated call joins the running drain, or sets a new deadline if the old one has passed. The
-     * drain lasts until the process exits, unless an operator resumes a bridge.
+     * Begins a drain and returns at once. A repeated call joins the running drain, or sets a new deadline if the old
+     * one has passed. The drain lasts until the process exits, unless an operator resumes a bridge.
      *
      * @param deadline after which the remaining backlog is logged
      */

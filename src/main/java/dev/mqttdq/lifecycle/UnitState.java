@@ -13,8 +13,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The pause flag and the counters of a bridge or queue. With a shared catalog they continue at the next owner; otherwise they last
- * until the process ends. Thread-safe.
+ * The pause flag and the counters of a bridge or queue. With a shared catalog they continue at the next owner;
+ * otherwise they last until the process ends. Thread-safe.
  */
 public final class UnitState {
     private static final Logger log = LoggerFactory.getLogger(UnitState.class);

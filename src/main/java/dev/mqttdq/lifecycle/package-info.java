@@ -1,4 +1,6 @@
-/** The lifecycle that bridges and message queues share: start, retry, rebuild, stop, and the drain before a scale-down. */
+/**
+ * The lifecycle that bridges and message queues share: start, retry, rebuild, stop, and the drain before a scale-down.
+ */
 @NullMarked
 package dev.mqttdq.lifecycle;
 

@@ -12,11 +12,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authentication and authorization for the listener. The first ACL rule that matches the client and the filter decides; the default is to
- * deny.
+ * Authentication and authorization for the listener. The first ACL rule that matches the client and the filter decides;
+ * the default is to deny.
  *
- * <p>An allow rule matches a filter if it covers all of the filter's topics. A deny rule matches if it covers any of them, so that a
- * wildcard cannot bypass it. A leading wildcard in a rule does not match {@code $queue/…} (MQTT 5.0 section 4.7.2).
+ * <p>An allow rule matches a filter if it covers all of the filter's topics. A deny rule matches if it covers any of
+ * them, so that a wildcard cannot bypass it. A leading wildcard in a rule does not match {@code $queue/…} (MQTT 5.0
+ * section 4.7.2).
  *
  * <p>If a placeholder has no usable value, an allow rule does not match. A deny rule then matches every topic from the
  * level of its first placeholder on.
@@ -28,7 +29,8 @@ final class Access {
     private final List<CompiledRule> rules;
 
     /**
-     * @param ofInstances the password of peers, which may consume and publish because they apply the rules to their own clients
+     * @param ofInstances the password of peers, which may consume and publish because they apply the rules to their own
+     *     clients
      */
     Access(Listener settings, Secret ofInstances) {
         this.settings = settings;

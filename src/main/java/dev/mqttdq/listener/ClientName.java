@@ -4,8 +4,8 @@ import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity of a client. Two users with the same client ID are different clients, so no user can take over another's connection.
- * Anonymous clients have their own namespace too.
+ * The identity of a client. Two users with the same client ID are different clients, so no user can take over another's
+ * connection. Anonymous clients have their own namespace too.
  *
  * @param username null for an anonymous client
  */

@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
 /** The subscriptions of one client, by the topic of the SUBSCRIBE. Confined to the event loop of its connection. */
 final class ClientSubscriptions {
 
-    /** The size of a SUBACK without its codes and reason string. The reason is omitted if it exceeds the client's packet size limit. */
+    /**
+     * The size of a SUBACK without its codes and reason string. The reason is omitted if it exceeds the client's packet
+     * size limit.
+     */
     private static final int SUBACK_BYTES = 16;
 
     private final Session session;
@@ -68,8 +71,8 @@ final class ClientSubscriptions {
     }
 
     /**
-     * Grants the allowed subscriptions. Call {@link #makeMissing} next, and {@link #attachNew} once the SUBACK is sent. The requested QoS
-     * and Retain Handling are ignored.
+     * Grants the allowed subscriptions. Call {@link #makeMissing} next, and {@link #attachNew} once the SUBACK is sent.
+     * The requested QoS and Retain Handling are ignored.
      *
      * @param identifier the Subscription Identifier; 0 if there is none
      * @return the SUBACK, with the reason for the first rejection if the client requested problem information

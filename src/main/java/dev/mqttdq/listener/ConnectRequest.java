@@ -35,7 +35,9 @@ final class ConnectRequest {
         return payload.clientIdentifier();
     }
 
-    /** Null for an anonymous client. A password without a user name counts as that of an unknown user, and always fails. */
+    /**
+     * Null for an anonymous client. A password without a user name counts as that of an unknown user, and always fails.
+     */
     @Nullable
     String username() {
         if (header.hasUserName()) {
@@ -66,7 +68,9 @@ final class ConnectRequest {
         return !header.isCleanSession();
     }
 
-    /** The session expiry interval. Before MQTT 5 a client cannot set it, and a persistent session requests the maximum. */
+    /**
+     * The session expiry interval. Before MQTT 5 a client cannot set it, and a persistent session requests the maximum.
+     */
     Duration sessionExpiry(Duration most) {
         long asked = mqtt5()
                 ? Integer.toUnsignedLong(number(MqttProperties.SESSION_EXPIRY_INTERVAL, 0))

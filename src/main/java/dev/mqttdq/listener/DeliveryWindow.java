@@ -16,12 +16,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flow control for one client across all its subscriptions: limits unacknowledged messages to its Receive Maximum, unsent bytes to what its
- * socket accepts, and packets to its Maximum Packet Size. Blocked subscriptions are notified when capacity is free again, the longest
- * waiting first.
+ * Flow control for one client across all its subscriptions: limits unacknowledged messages to its Receive Maximum,
+ * unsent bytes to what its socket accepts, and packets to its Maximum Packet Size. Blocked subscriptions are notified
+ * when capacity is free again, the longest waiting first.
  *
- * <p>Queues send on their own loops. Acknowledgements arrive on the connection's event loop, and subscriptions are called only there. The
- * messages of one queue arrive in order.
+ * <p>Queues send on their own loops. Acknowledgements arrive on the connection's event loop, and subscriptions are
+ * called only there. The messages of one queue arrive in order.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
 final class DeliveryWindow {
@@ -126,7 +126,10 @@ final class DeliveryWindow {
         return Answer.SENT;
     }
 
-    /** Records a completed write. With none pending, a small message is always allowed, so blocked subscriptions are woken. */
+    /**
+     * Records a completed write. With none pending, a small message is always allowed, so blocked subscriptions are
+     * woken.
+     */
     private void written() {
         boolean wanted;
         synchronized (this) {

@@ -17,7 +17,8 @@ import java.time.Duration;
  * @param window the Receive Maximum, and the number of a session's QoS 2 messages whose repeats are recognized
  * @param unreadAnswers maximum responses that a client has not read; beyond it, its connection is closed
  * @param unsentBytes maximum bytes buffered for one client's socket; sending pauses above it
- * @param allUnsentBytes the same for all clients together, except for one message of {@link UnsentBytes#SMALL} bytes each
+ * @param allUnsentBytes the same for all clients together, except for one message of {@link UnsentBytes#SMALL} bytes
+ *     each
  * @param stalled how long a client may read nothing, pause in a large packet, or wait for a bridge or queue to run
  * @param refusalDelay delay before a failed authentication is reported
  * @param farewell timeout from the last packet until the socket is closed, whether or not the client has read it
@@ -41,7 +42,9 @@ public record Limits(
 
     private static final int KIB = 1024;
 
-    /** These limits allow about 450 MB in total, and only under attack: 12,000 incomplete packets plus the unsent bytes. */
+    /**
+     * These limits allow about 450 MB in total, and only under attack: 12,000 incomplete packets plus the unsent bytes.
+     */
     public static final Limits DEFAULT = new Limits(
             12_000,
             1000,

@@ -88,9 +88,9 @@ record ListenerContext(
     }
 
     /**
-     * Closes a connection gracefully after a last packet. An immediate close with unread input would reset the connection and discard that
-     * packet. The handler must ignore whatever the client still sends. The connection is closed when the client closes it, or after {@link
-     * Limits#farewell}.
+     * Closes a connection gracefully after a last packet. An immediate close with unread input would reset the
+     * connection and discard that packet. The handler must ignore whatever the client still sends. The connection is
+     * closed when the client closes it, or after {@link Limits#farewell}.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
     void end(Channel channel, Object last) {

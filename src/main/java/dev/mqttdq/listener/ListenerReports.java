@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the listener's events as {@code mqtt_dq_listener_*} and logs client errors, at most one line per kind in five seconds, whatever a
- * client does. Thread-safe.
+ * Counts the listener's events as {@code mqtt_dq_listener_*} and logs client errors, at most one line per kind in five
+ * seconds, whatever a client does. Thread-safe.
  */
 final class ListenerReports {
 
@@ -98,7 +98,10 @@ final class ListenerReports {
         warn("disconnected %s: %s", client, reason);
     }
 
-    /** Lists a refused login, or a connection that fails before its CONNECT. Repeats share one entry, and so displace no others. */
+    /**
+     * Lists a refused login, or a connection that fails before its CONNECT. Repeats share one entry, and so displace no
+     * others.
+     */
     synchronized void listRefusedLogin(@Nullable String username, InetSocketAddress from, String reason, Instant at) {
         String user = username == null ? null : Printable.of(username);
         String address = from.getAddress().getHostAddress();
@@ -149,7 +152,10 @@ final class ListenerReports {
                 client, topic);
     }
 
-    /** Reports the failed connection of the client with this name or address, and distinguishes client errors from internal ones. */
+    /**
+     * Reports the failed connection of the client with this name or address, and distinguishes client errors from
+     * internal ones.
+     */
     void failed(Object client, Throwable failure) {
         Optional<String> clientError = ClientErrors.describe(failure);
         if (clientError.isPresent()) {

@@ -93,7 +93,9 @@ final class ListenerSocket {
         server.config().setAutoRead(true);
     }
 
-    /** Whether this socket prevents binding that address. A port cannot be bound on one interface and on all at once. */
+    /**
+     * Whether this socket prevents binding that address. A port cannot be bound on one interface and on all at once.
+     */
     boolean overlaps(InetSocketAddress other) {
         return !other.isUnresolved()
                 && other.getPort() != 0

@@ -39,8 +39,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles a connection until it is authenticated: waits for CONNECT with a timeout, and is then replaced by a {@link ClientHandler}. A
- * client may keep sending without waiting for CONNACK (MQTT 5.0 section 3.1.4). The framer holds those packets back.
+ * Handles a connection until it is authenticated: waits for CONNECT with a timeout, and is then replaced by a
+ * {@link ClientHandler}. A client may keep sending without waiting for CONNACK (MQTT 5.0 section 3.1.4). The framer
+ * holds those packets back.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
 final class LoginHandler extends ChannelInboundHandlerAdapter {
@@ -260,8 +261,8 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Builds the CONNACK (MQTT 5.0 section 3.2) with the properties that differ from their defaults. The other defaults are correct:
-     * wildcards and subscription identifiers are available, topic aliases are not.
+     * Builds the CONNACK (MQTT 5.0 section 3.2) with the properties that differ from their defaults. The other defaults
+     * are correct: wildcards and subscription identifiers are available, topic aliases are not.
      */
     private MqttMessage accepted(ConnectRequest request, String clientId, boolean goesOn) {
         Access access = context.access().get();

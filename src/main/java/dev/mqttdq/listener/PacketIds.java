@@ -36,7 +36,10 @@ final class PacketIds {
     /** The generation before, so that at least the last {@link #MIN_RETIRED} are remembered. */
     private BitSet retiredEarlier = new BitSet(0);
 
-    /** The IDs that are in flight on any connection. One that is half-open has not retired its IDs, although its client has left it. */
+    /**
+     * The IDs that are in flight on any connection. One that is half-open has not retired its IDs, although its client
+     * has left it.
+     */
     private final BitSet taken = new BitSet(0);
 
     private int position;

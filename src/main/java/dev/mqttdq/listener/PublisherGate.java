@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps publishers away while this instance could not store their messages or wills: during a drain, a shutdown or the
- * standby, and if there is no memory for a will. Confined to the listener's thread, except where a method says otherwise.
+ * standby, and if there is no memory for a will. Confined to the listener's thread, except where a method says
+ * otherwise.
  */
 final class PublisherGate {
 

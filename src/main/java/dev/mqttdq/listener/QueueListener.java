@@ -59,14 +59,16 @@ import org.springframework.context.event.EventListener;
 import org.springframework.core.annotation.Order;
 
 /**
- * The MQTT listener through which clients publish and consume, while the settings enable it. Clients that fail authentication, violate
- * the protocol or stop reading do not affect others, and use no more than {@link Limits} allow.
+ * The MQTT listener through which clients publish and consume, while the settings enable it. Clients that fail
+ * authentication, violate the protocol or stop reading do not affect others, and use no more than {@link Limits} allow.
  *
- * <p>Changed users and rules apply to new connections immediately, and connections that are no longer authorized are closed. A changed port
- * is bound before the reload is accepted. A port that cannot be bound at the start is a {@link #problem}, and is retried.
+ * <p>Changed users and rules apply to new connections immediately, and connections that are no longer authorized are
+ * closed. A changed port is bound before the reload is accepted. A port that cannot be bound at the start is a
+ * {@link #problem}, and is retried.
  *
- * <p>Threads: {@code queue-listener} opens and closes the port; {@code queue-listener-io} owns all connections and sessions; {@code
- * queue-listener-login-<i>} check passwords, and {@code queue-listener-tls} run handshakes. Thread-safe.
+ * <p>Threads: {@code queue-listener} opens and closes the port; {@code queue-listener-io} owns all connections and
+ * sessions; {@code queue-listener-login-<i>} check passwords, and {@code queue-listener-tls} run handshakes.
+ * Thread-safe.
  */
 public final class QueueListener implements SmartLifecycle, DataPath, ConfigurationListener, AutoCloseable {
 
@@ -108,7 +110,8 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
 
     /**
      * @param settings supplies the current settings; call {@link #refresh} after a change
-     * @param needed whether a bridge or queue needs the listener, which {@code auto} follows; also needs a refresh after a change
+     * @param needed whether a bridge or queue needs the listener, which {@code auto} follows; also needs a refresh
+     *     after a change
      */
     public QueueListener(
             QueueSubscriptions subscriptions,
@@ -172,7 +175,8 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
     }
 
     /**
-     * The broker at which a test publishes to a bridge. For the listener, that is an account that reaches only this bridge.
+     * The broker at which a test publishes to a bridge. For the listener, that is an account that reaches only this
+     * bridge.
      *
      * @throws IllegalArgumentException if the source is the listener, and that is closed
      */
@@ -228,8 +232,8 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
     }
 
     /**
-     * Applies a change of the settings, or of whether message queues are enabled. Does not block: users and rules apply to new connections
-     * immediately, and existing connections and the port are updated asynchronously.
+     * Applies a change of the settings, or of whether message queues are enabled. Does not block: users and rules apply
+     * to new connections immediately, and existing connections and the port are updated asynchronously.
      */
     public synchronized void refresh() {
         access = new Access(settings.get(), ofInstances);

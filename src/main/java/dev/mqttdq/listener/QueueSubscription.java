@@ -22,8 +22,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscription of a client. Messages are offered on the queue's loop; everything else happens on the event loop of the client's
- * connection. Also builds the PUBLISH packets (MQTT 5.0 section 3.3).
+ * One subscription of a client. Messages are offered on the queue's loop; everything else happens on the event loop of
+ * the client's connection. Also builds the PUBLISH packets (MQTT 5.0 section 3.3).
  */
 final class QueueSubscription implements Subscriber {
 
@@ -136,8 +136,8 @@ final class QueueSubscription implements Subscriber {
     }
 
     /**
-     * Builds the message for the client. Without Retain As Published, the retain flag would mark a retained message, which a queue never
-     * delivers (3.3.1.3).
+     * Builds the message for the client. Without Retain As Published, the retain flag would mark a retained message,
+     * which a queue never delivers (3.3.1.3).
      */
     static OutboundPublish publish(Delivery delivery, QueueTopic subscribed, Options options) {
         BridgeMessage message = delivery.message();

@@ -5,8 +5,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reason for rejecting a connection, with the reason code of MQTT 5.0 section 3.2.2.2 and the return code of MQTT 3.1.1 section
- * 3.2.2.3. If the version has no suitable code, the connection is closed without a CONNACK.
+ * The reason for rejecting a connection, with the reason code of MQTT 5.0 section 3.2.2.2 and the return code of MQTT
+ * 3.1.1 section 3.2.2.3. If the version has no suitable code, the connection is closed without a CONNACK.
  */
 enum Refusal {
     MALFORMED(0x81, 0),

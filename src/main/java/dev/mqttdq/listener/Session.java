@@ -210,8 +210,8 @@ final class Session implements PublishQueue.Owner {
     }
 
     /**
-     * Closes a publisher and publishes its will, while its destinations can still store that. A consumer stays connected
-     * to work off its queue, but its will is due as well if it goes to a destination that is about to stop.
+     * Closes a publisher and publishes its will, while its destinations can still store that. A consumer stays
+     * connected to work off its queue, but its will is due as well if it goes to a destination that is about to stop.
      */
     void leave(Predicate<Destination> stopping) {
         if (name.isInstance()) {

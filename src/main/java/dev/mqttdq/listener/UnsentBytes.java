@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Limits the bytes buffered for the sockets of all clients together. Each client may always buffer one small message, so a few slow clients
- * with large messages do not block the others. Blocked callers are notified when capacity is free again. Thread-safe; callbacks run without
- * the lock.
+ * Limits the bytes buffered for the sockets of all clients together. Each client may always buffer one small message,
+ * so a few slow clients with large messages do not block the others. Blocked callers are notified when capacity is free
+ * again. Thread-safe; callbacks run without the lock.
  */
 final class UnsentBytes {
 
@@ -26,7 +26,8 @@ final class UnsentBytes {
      * Reserves bytes. A message larger than the whole limit is admitted if nothing else is buffered.
      *
      * @param only whether nothing else is buffered for this client
-     * @param roomAgain called once, from any thread, if there is no capacity now; the same object is registered only once
+     * @param roomAgain called once, from any thread, if there is no capacity now; the same object is registered only
+     *     once
      */
     synchronized boolean take(int bytes, boolean only, Runnable roomAgain) {
         boolean always = only && bytes <= SMALL;

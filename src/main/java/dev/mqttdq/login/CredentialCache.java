@@ -7,8 +7,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches a keyed hash of each user's verified password, so that the slow hash runs only once. An entry lasts while the user has a
- * connection, and for half an hour afterwards. Only authenticated users have an entry, one each. Thread-safe.
+ * Caches a keyed hash of each user's verified password, so that the slow hash runs only once. An entry lasts while the
+ * user has a connection, and for half an hour afterwards. Only authenticated users have an entry, one each.
+ * Thread-safe.
  */
 final class CredentialCache {
 

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A bounded queue with one FIFO per network, served round-robin. When it is full, the last element of the longest FIFO is evicted, so a
- * network that floods it delays and evicts only its own requests. Thread-safe.
+ * A bounded queue with one FIFO per network, served round-robin. When it is full, the last element of the longest FIFO
+ * is evicted, so a network that floods it delays and evicts only its own requests. Thread-safe.
  */
 final class FairQueue<T> {
 

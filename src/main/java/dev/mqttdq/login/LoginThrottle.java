@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Tracks failed login attempts for a minute, by source: a user name and its network. A repeated wrong password counts once, so a client
- * that keeps retrying an old password does not use up the limit. Bounded: the least recently active sources are evicted. Thread-safe.
+ * Tracks failed login attempts for a minute, by source: a user name and its network. A repeated wrong password counts
+ * once, so a client that keeps retrying an old password does not use up the limit. Bounded: the least recently active
+ * sources are evicted. Thread-safe.
  */
 final class LoginThrottle {
 

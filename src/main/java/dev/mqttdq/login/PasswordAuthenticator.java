@@ -25,13 +25,13 @@ import org.springframework.security.crypto.password.PasswordEncoder;
 /**
  * Checks passwords for one port of the service.
  *
- * <p>The slow hash runs once for each correct password ({@link CredentialCache}), never for an unknown user, and for at most {@value
- * LoginThrottle#ALLOWED} wrong passwords per minute, user and address. It uses at most half of the processors, serves addresses
- * round-robin, and skips cancelled checks.
+ * <p>The slow hash runs once for each correct password ({@link CredentialCache}), never for an unknown user, and for at
+ * most {@value LoginThrottle#ALLOWED} wrong passwords per minute, user and address. It uses at most half of the
+ * processors, serves addresses round-robin, and skips cancelled checks.
  *
- * <p>Every rejection has the same delay, whatever its reason, which prevents user enumeration. A user that has authenticated from an
- * address can do so again, whatever others try from there. Their attempts are not throttled either while the password is cached, so
- * passwords should be long.
+ * <p>Every rejection has the same delay, whatever its reason, which prevents user enumeration. A user that has
+ * authenticated from an address can do so again, whatever others try from there. Their attempts are not throttled
+ * either while the password is cached, so passwords should be long.
  *
  * <p>Thread-safe and non-blocking.
  */
@@ -144,7 +144,8 @@ public final class PasswordAuthenticator {
     }
 
     /**
-     * Checks a user's password. Completes immediately if it is correct and cached. To abandon the check, complete or cancel the future.
+     * Checks a user's password. Completes immediately if it is correct and cached. To abandon the check, complete or
+     * cancel the future.
      *
      * @param stored the password in Spring Security's or mosquitto's notation; null if the user does not exist
      */
@@ -181,7 +182,10 @@ public final class PasswordAuthenticator {
         return threads.getQueue().size();
     }
 
-    /** Records a long-lived connection of this user. The password stays cached until {@link #disconnected}, and for a while after. */
+    /**
+     * Records a long-lived connection of this user. The password stays cached until {@link #disconnected}, and for a
+     * while after.
+     */
     public void connected(String username) {
         right.connected(username);
     }

@@ -3,7 +3,10 @@ package dev.mqttdq.loop;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 
-/** Exponential retry delays with a maximum. All retry delays of the service are defined here. Only {@link #after} is thread-safe. */
+/**
+ * Exponential retry delays with a maximum. All retry delays of the service are defined here. Only {@link #after} is
+ * thread-safe.
+ */
 public final class BackOff {
 
     /** The delay of cheap retries that block nothing, such as starting a bridge or binding a port. */
@@ -20,7 +23,8 @@ public final class BackOff {
     private int failures;
 
     /**
-     * Creates the back-off for retries that many clients may make at once, such as connecting or publishing: 1 s to 60 s, shortened by up to a quarter of jitter.
+     * Creates the back-off for retries that many clients may make at once, such as connecting or publishing: 1 s to 60
+     * s, shortened by up to a quarter of jitter.
      */
     public BackOff(RandomGenerator random) {
         this(Duration.ofSeconds(1), LONGEST, random);
@@ -37,7 +41,10 @@ public final class BackOff {
         return new BackOff(Duration.ofSeconds(1), Duration.ofSeconds(10), random);
     }
 
-    /** The delay for a local broker that is not listening. It may return without our session, and then each moment is loss. */
+    /**
+     * The delay for a local broker that is not listening. It may return without our session, and then each moment is
+     * loss.
+     */
     public Duration untilLocalBrokerPoll() {
         return Duration.ofMillis(100 + (long) (150 * random.nextDouble()));
     }

@@ -14,8 +14,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
- * Runs tasks in order on one thread, which owns their mutable state and may serve other loops too. Tasks on a shared thread must not
- * block. An exception is logged and does not affect other tasks. An {@link Error} is also kept as the loop's {@link #error}.
+ * Runs tasks in order on one thread, which owns their mutable state and may serve other loops too. Tasks on a shared
+ * thread must not block. An exception is logged and does not affect other tasks. An {@link Error} is also kept as the
+ * loop's {@link #error}.
  *
  * <p>The senders bound the queue, through their windows, batches and timers.
  */
@@ -95,8 +96,8 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
     }
 
     /**
-     * Runs a task, waits for it and rethrows its failure. Returns false after the timeout, but the task still runs. Never call it on the
-     * loop itself.
+     * Runs a task, waits for it and rethrows its failure. Returns false after the timeout, but the task still runs.
+     * Never call it on the loop itself.
      */
     public boolean executeAndWait(Runnable task, Duration limit) throws InterruptedException {
         CompletableFuture<Boolean> ran = new CompletableFuture<>();
@@ -126,7 +127,10 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
         }
     }
 
-    /** Waits for work on this or another loop, and returns whether it completed within the limit. Never call it on a loop. */
+    /**
+     * Waits for work on this or another loop, and returns whether it completed within the limit. Never call it on a
+     * loop.
+     */
     public boolean await(CompletableFuture<?> work, Duration limit) throws InterruptedException {
         return waiter.await(work, limit);
     }
@@ -159,7 +163,10 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
         }
     }
 
-    /** The last error that has ended a task, after which the state that this loop owns may be inconsistent; null if there was none. */
+    /**
+     * The last error that has ended a task, after which the state that this loop owns may be inconsistent; null if
+     * there was none.
+     */
     public @Nullable Error error() {
         return error;
     }

@@ -10,8 +10,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs a warning that may occur with every message: at its start, and then as a summary at intervals that grow from five
- * seconds to an hour. After five minutes without a repetition, the fault has ended, and the rest is logged. Thread-safe.
+ * Logs a warning that may occur with every message: at its start, and then as a summary at intervals that grow from
+ * five seconds to an hour. After five minutes without a repetition, the fault has ended, and the rest is logged.
+ * Thread-safe.
  */
 public final class RepeatedWarning {
 

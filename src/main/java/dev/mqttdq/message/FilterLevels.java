@@ -3,8 +3,8 @@ package dev.mqttdq.message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A topic filter as a set of topics (MQTT 5.0 section 4.7), for comparison with other filters. Authorizing a subscription concerns all the
- * topics that it matches.
+ * A topic filter as a set of topics (MQTT 5.0 section 4.7), for comparison with other filters. Authorizing a
+ * subscription concerns all the topics that it matches.
  */
 public final class FilterLevels {
 

@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loop prevention through user properties: {@value #PROPERTY} counts the forwards by bridges that count hops, and one {@value #SITE} names
- * each site that the message passed. With these, bridges in opposite directions recognize messages that they have already forwarded.
- * Requires MQTT 5 end to end.
+ * Loop prevention through user properties: {@value #PROPERTY} counts the forwards by bridges that count hops, and one
+ * {@value #SITE} names each site that the message passed. With these, bridges in opposite directions recognize messages
+ * that they have already forwarded. Requires MQTT 5 end to end.
  *
- * <p>Clients such as Node-RED copy a request's user properties into the reply. Each site is therefore followed by a {@value #DIGEST},
- * which ties it to one message. MQTT keeps the order of user properties.
+ * <p>Clients such as Node-RED copy a request's user properties into the reply. Each site is therefore followed by a
+ * {@value #DIGEST}, which ties it to one message. MQTT keeps the order of user properties.
  */
 public final class Hops {
 
@@ -30,7 +30,10 @@ public final class Hops {
         return properties.number(PROPERTY);
     }
 
-    /** Whether this site has forwarded a message with this content. Without a tag, as from releases before 0.5.0, it counts as such. */
+    /**
+     * Whether this site has forwarded a message with this content. Without a tag, as from releases before 0.5.0, it
+     * counts as such.
+     */
     public static boolean ledThrough(String site, MessageProperties properties, byte[] payload) {
         if (!properties.userProperties().contains(new UserProperty(SITE, site))) {
             return false;

@@ -5,8 +5,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The properties of a PUBLISH that belong to the message and not to the connection (MQTT 5.0 section 3.3.2.3): all but topic alias and
- * subscription identifier. Equality compares {@link #correlationData} by identity, as arrays do.
+ * The properties of a PUBLISH that belong to the message and not to the connection (MQTT 5.0 section 3.3.2.3): all but
+ * topic alias and subscription identifier. Equality compares {@link #correlationData} by identity, as arrays do.
  *
  * @param payloadFormat the Payload Format Indicator: 0 bytes, 1 UTF-8
  * @param messageExpiry the Message Expiry Interval in seconds, as it was when the message arrived

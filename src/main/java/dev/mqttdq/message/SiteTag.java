@@ -8,8 +8,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a site records about a message that it forwards, as the value of {@link Hops#DIGEST}: up to four big-endian 32-bit numbers in
- * URL-safe Base64.
+ * What a site records about a message that it forwards, as the value of {@link Hops#DIGEST}: up to four big-endian
+ * 32-bit numbers in URL-safe Base64.
  *
  * @param content the CRC-32C of the payload and the Response Topic, which no broker may change
  * @param topic the CRC-32C of the topic that the message was published to

@@ -1,8 +1,8 @@
 package dev.mqttdq.message;
 
 /**
- * Which partition a topic belongs to. The result is part of the stored layout: it is the same in every version, on every
- * machine.
+ * Which partition a topic belongs to. The result is part of the stored layout: it is the same in every version, on
+ * every machine.
  *
  * <p>{@code h = } {@link String#hashCode()} (whose formula the Java platform fixes), mixed by the finalizer of
  * MurmurHash3 so that topics differing in one digit spread; then {@code floorMod(h, partitions)}.

@@ -1,8 +1,8 @@
 package dev.mqttdq.message;
 
 /**
- * A remote topic with any number of {@code ${topic}} in it. Replacement is literal and happens in one pass: {@code $} and {@code \} have no
- * special meaning, in the template or in the substituted topic.
+ * A remote topic with any number of {@code ${topic}} in it. Replacement is literal and happens in one pass: {@code $}
+ * and {@code \} have no special meaning, in the template or in the substituted topic.
  *
  * @param value the template as configured
  */

@@ -4,7 +4,8 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
 
 /**
- * Receives connection events. A {@code SupervisedConnection} calls it on the session's loop, a bare connection on its I/O thread.
+ * Receives connection events. A {@code SupervisedConnection} calls it on the session's loop, a bare connection on its
+ * I/O thread.
  *
  * @param <C> the role in which the connection is used
  */

@@ -5,8 +5,8 @@ import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 
 /**
- * Follows the network connections to one broker, however many users each has. Called on their I/O threads; no method may block. Each
- * connection reports {@link #connecting} first and {@link #closed} last.
+ * Follows the network connections to one broker, however many users each has. Called on their I/O threads; no method
+ * may block. Each connection reports {@link #connecting} first and {@link #closed} last.
  */
 public interface ConnectionObserver {
 

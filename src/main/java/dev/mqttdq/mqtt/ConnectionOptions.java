@@ -30,7 +30,10 @@ public record ConnectionOptions(
         VERSION_FALLBACK,
         /** The only attempt of a connection test: it falls back without waiting, and its version is not recorded. */
         TEST,
-        /** Send Maximum Packet Size. Brokers silently discard larger messages; another instance dispatches them to other consumers. */
+        /**
+         * Send Maximum Packet Size. Brokers silently discard larger messages; another instance dispatches them to other
+         * consumers.
+         */
         ANNOUNCE_PACKET_LIMIT,
         TOPIC_ALIASES,
         /** Use no fallback server. */

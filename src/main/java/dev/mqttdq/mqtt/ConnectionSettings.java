@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * How to connect.
  *
  * @param broker one with an address
- * @param sessionExpiry how long the broker keeps the session after a disconnect; zero to keep none, and to discard an earlier
- *     session of this client ID (before MQTT 5: clean session)
+ * @param sessionExpiry how long the broker keeps the session after a disconnect; zero to keep none, and to discard an
+ *     earlier session of this client ID (before MQTT 5: clean session)
  * @param receiveMaximum maximum number of unacknowledged incoming messages; 0 if the connection receives none
  * @param maxPacketSize of an incoming message; a larger one is skipped
  * @param will null for none

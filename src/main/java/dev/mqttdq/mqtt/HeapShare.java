@@ -5,8 +5,8 @@ import java.util.Deque;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A memory budget for messages, divided equally among its holders, up to a useful maximum for each. Room for a message that exceeds
- * a share is lent: in total up to the budget once more, or one message of any size. Thread-safe.
+ * A memory budget for messages, divided equally among its holders, up to a useful maximum for each. Room for a message
+ * that exceeds a share is lent: in total up to the budget once more, or one message of any size. Thread-safe.
  */
 public final class HeapShare {
 

@@ -7,7 +7,10 @@ import java.util.List;
 @FunctionalInterface
 public interface MessageListener {
 
-    /** The listener of connections without subscriptions. Nothing is acknowledged, so the broker keeps any QoS 1 and 2 messages. */
+    /**
+     * The listener of connections without subscriptions. Nothing is acknowledged, so the broker keeps any QoS 1 and 2
+     * messages.
+     */
     MessageListener NONE = (connection, publishes) -> {};
 
     /**
@@ -19,7 +22,9 @@ public interface MessageListener {
     /** The broker sent PUBREL, and may now reuse the packet ID. */
     default void released(int packetId) {}
 
-    /** The broker started a new session, in which earlier packet IDs have no meaning. Called before its first message. */
+    /**
+     * The broker started a new session, in which earlier packet IDs have no meaning. Called before its first message.
+     */
     default void sessionCreated() {}
 
     /** A shared connection discarded a message for this listener that the broker will not redeliver. */

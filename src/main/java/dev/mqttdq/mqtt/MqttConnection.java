@@ -3,14 +3,17 @@ package dev.mqttdq.mqtt;
 import dev.mqttdq.config.settings.ServerAddress;
 
 /**
- * One connection attempt and the connection that results from it; never reused. No method blocks. Any thread may call them,
- * calls from one thread take effect in order, and they do nothing after the connection has closed.
+ * One connection attempt and the connection that results from it; never reused. No method blocks. Any thread may call
+ * them, calls from one thread take effect in order, and they do nothing after the connection has closed.
  *
  * <p>Result callbacks run on the I/O thread and must not block. They are not called if the connection closes first.
  */
 public interface MqttConnection {
 
-    /** Starts connecting; the listener gets the outcome within the connect timeout, unless it {@link #awaitsSession}. Call once. */
+    /**
+     * Starts connecting; the listener gets the outcome within the connect timeout, unless it {@link #awaitsSession}.
+     * Call once.
+     */
     void connect();
 
     /** The primary or fallback server that this connection leads to. */
@@ -27,7 +30,10 @@ public interface MqttConnection {
     /** Closes immediately. */
     void abort();
 
-    /** Like {@link #disconnect}, but other users of a shared connection reconnect too, so that new credentials take effect. */
+    /**
+     * Like {@link #disconnect}, but other users of a shared connection reconnect too, so that new credentials take
+     * effect.
+     */
     default void disconnectAll() {
         disconnect();
     }

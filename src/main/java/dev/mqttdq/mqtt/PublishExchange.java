@@ -2,7 +2,10 @@ package dev.mqttdq.mqtt;
 
 import java.util.concurrent.Executor;
 
-/** How far the acknowledgement of one message has progressed, so that a resumed session can continue it. Belongs to the I/O thread. */
+/**
+ * How far the acknowledgement of one message has progressed, so that a resumed session can continue it. Belongs to the
+ * I/O thread.
+ */
 public final class PublishExchange {
 
     /** 0 until the message is first sent. */
@@ -11,7 +14,9 @@ public final class PublishExchange {
     public boolean released;
 
     public final Runnable onTransferred;
-    /** Whether a QoS 0 message succeeds only when the broker responds to a later packet, instead of when it is written. */
+    /**
+     * Whether a QoS 0 message succeeds only when the broker responds to a later packet, instead of when it is written.
+     */
     public final boolean confirmsQos0;
 
     /**

@@ -6,7 +6,10 @@ import dev.mqttdq.mqtt.packet.Suback;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The publishing role of a connection. The connection enforces the broker's limits; the caller bounds what waits for them. */
+/**
+ * The publishing role of a connection. The connection enforces the broker's limits; the caller bounds what waits for
+ * them.
+ */
 public interface PublishingConnection extends MqttConnection {
 
     /**
@@ -30,19 +33,25 @@ public interface PublishingConnection extends MqttConnection {
             Consumer<@Nullable RemoteException> result);
 
     /**
-     * Subscribes to a topic on which the publisher expects small replies, with QoS 0. A later call replaces the listener.
+     * Subscribes to a topic on which the publisher expects small replies, with QoS 0. A later call replaces the
+     * listener.
      *
      * @param replies receives each payload, on the publisher's thread
      */
     void listen(String topic, Consumer<byte[]> replies, Consumer<Suback> result);
 
-    /** Asks the broker now to confirm the QoS 0 messages written so far, for a caller that cannot continue without that. */
+    /**
+     * Asks the broker now to confirm the QoS 0 messages written so far, for a caller that cannot continue without that.
+     */
     void confirmQos0();
 
     /** False while the broker is known to respond to nothing that confirms a QoS 0 message. */
     boolean canConfirmQos0();
 
-    /** Whether no response can be expected yet: the oldest unacknowledged packet may be in transit, or reading is paused. */
+    /**
+     * Whether no response can be expected yet: the oldest unacknowledged packet may be in transit, or reading is
+     * paused.
+     */
     boolean isTransferring();
 
     /** Whether messages wait for the rate limit of the broker's profile. */

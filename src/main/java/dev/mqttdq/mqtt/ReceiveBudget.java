@@ -4,9 +4,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the bytes that a bridge has received but not stored yet. All connections of its session share one, so that a reconnect does
- * not reset it. While it is full, nothing is read, and TCP applies backpressure. This bounds memory at every QoS, even if the broker
- * ignores our Receive Maximum. Thread-safe.
+ * Counts the bytes that a bridge has received but not stored yet. All connections of its session share one, so that a
+ * reconnect does not reset it. While it is full, nothing is read, and TCP applies backpressure. This bounds memory at
+ * every QoS, even if the broker ignores our Receive Maximum. Thread-safe.
  */
 public final class ReceiveBudget {
 

@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies a persistent session by a subscription to a random topic. Session Present alone does not: an unanswered attempt of our
- * own, or another client with the same ID, may have replaced the session with an empty one.
+ * Identifies a persistent session by a subscription to a random topic. Session Present alone does not: an unanswered
+ * attempt of our own, or another client with the same ID, may have replaced the session with an empty one.
  *
  * @param expected the topic of the session that is to be resumed; null if a new session is wanted
  * @param fresh the topic to subscribe to if the broker starts a new session
@@ -34,7 +34,10 @@ public record SessionMarker(@Nullable String expected, String fresh, int checks)
         return topic.substring(1);
     }
 
-    /** Whether this is the empty message to the {@link #unreserved} topic of any marker, which wildcard subscribers receive. */
+    /**
+     * Whether this is the empty message to the {@link #unreserved} topic of any marker, which wildcard subscribers
+     * receive.
+     */
     public static boolean isMarkerMessage(String topic, byte[] payload) {
         return payload.length == 0
                 && topic.startsWith(UNRESERVED_PREFIX)

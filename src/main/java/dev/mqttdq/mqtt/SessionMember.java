@@ -17,7 +17,9 @@ public interface SessionMember {
     /** Unique within the session. */
     String id();
 
-    /** The bridge names, by ID, of all members that have subscriptions in the session, whether they are running or not. */
+    /**
+     * The bridge names, by ID, of all members that have subscriptions in the session, whether they are running or not.
+     */
     Map<String, String> members();
 
     Claim claim(String topic);

@@ -40,12 +40,17 @@ public interface SubscribingConnection extends MqttConnection {
     /** Whether the broker has sent a PINGRESP on this connection. */
     boolean hasAnsweredPing();
 
-    /** Whether an unanswered attempt by another user of this shared connection may have replaced the session with an empty one. */
+    /**
+     * Whether an unanswered attempt by another user of this shared connection may have replaced the session with an
+     * empty one.
+     */
     default boolean isSessionInDoubt() {
         return false;
     }
 
-    /** The other bridges that keep this subscriber from receiving messages on a shared session; empty if there are none. */
+    /**
+     * The other bridges that keep this subscriber from receiving messages on a shared session; empty if there are none.
+     */
     default List<String> blockedBy() {
         return List.of();
     }

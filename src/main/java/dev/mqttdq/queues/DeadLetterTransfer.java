@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Sends dead letters to another instance, in order and at least once: each is deleted here after it is stored there. Letters
- * that the receiver rejects stay here and do not block later ones. Confined to the manager's thread.
+ * Sends dead letters to another instance, in order and at least once: each is deleted here after it is stored there.
+ * Letters that the receiver rejects stay here and do not block later ones. Confined to the manager's thread.
  */
 final class DeadLetterTransfer {
 

@@ -1,7 +1,7 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.response.QueueStats;
 import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.response.QueueStats;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
 import java.time.Duration;

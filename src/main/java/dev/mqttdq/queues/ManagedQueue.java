@@ -32,8 +32,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A defined queue, running or not. Its counters survive rebuilds, and its subscriptions wait for it meanwhile. It does not start before
- * its registry entry is durable, because its messages could not be found after a restart.
+ * A defined queue, running or not. Its counters survive rebuilds, and its subscriptions wait for it meanwhile. It does
+ * not start before its registry entry is durable, because its messages could not be found after a restart.
  */
 final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
@@ -180,7 +180,10 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         return context.stores().open(definition, partitionSettings(null), counters);
     }
 
-    /** @param evictionHandler dead-letters the messages that limits evict; null while opening, which suspends those limits */
+    /**
+     * @param evictionHandler dead-letters the messages that limits evict; null while opening, which suspends those
+     *     limits
+     */
     PartitionSettings partitionSettings(@Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
         MessageQueueSettings settings = definition.settings();
         boolean kept = settings.deadLetterLimits();

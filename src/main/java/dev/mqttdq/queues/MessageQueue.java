@@ -41,15 +41,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running queue: its stored messages, the inbound flow from its source, and the dispatcher that delivers to consumers.
+ * A running queue: its stored messages, the inbound flow from its source, and the dispatcher that delivers to
+ * consumers.
  *
- * <p>A message that was acknowledged to the source survives the process. It is settled when a consumer acknowledges it, when a
- * limit, its age or its expiry removes it, when a newer message with its key replaces it, or when it is dead-lettered. Expiry is checked
- * at dispatch, so without consumers an expired message stays stored and counted until it exceeds the retention period. See
- * {@link Dispatcher} for ordering and redelivery, and {@link PartitionQueue} for durability.
+ * <p>A message that was acknowledged to the source survives the process. It is settled when a consumer acknowledges it,
+ * when a limit, its age or its expiry removes it, when a newer message with its key replaces it, or when it is
+ * dead-lettered. Expiry is checked at dispatch, so without consumers an expired message stays stored and counted until
+ * it exceeds the retention period. See {@link Dispatcher} for ordering and redelivery, and {@link PartitionQueue} for
+ * durability.
  *
- * <p>The source session and the consumers share a loop, whose thread serves other queues too. Any thread may report consumer events;
- * everything else belongs to the manager's loop.
+ * <p>The source session and the consumers share a loop, whose thread serves other queues too. Any thread may report
+ * consumer events; everything else belongs to the manager's loop.
  */
 final class MessageQueue implements Running {
 
@@ -290,8 +292,8 @@ final class MessageQueue implements Running {
     }
 
     /**
-     * Enqueues another queue's dead letter as a new message. Yields false if it has no key here, or if it was evicted and this queue
-     * forwards its own evictions, which could form a cycle.
+     * Enqueues another queue's dead letter as a new message. Yields false if it has no key here, or if it was evicted
+     * and this queue forwards its own evictions, which could form a cycle.
      */
     CompletableFuture<Boolean> enqueue(DeadLetter letter) {
         MessageQueueSettings settings = managed.definition().settings();

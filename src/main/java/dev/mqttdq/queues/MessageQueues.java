@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The message queues of this instance. Thread-safe. Reads never block. A change is durable and applied when its method returns, or throws
- * {@code QueueRefusedException}.
+ * The message queues of this instance. Thread-safe. Reads never block. A change is durable and applied when its method
+ * returns, or throws {@code QueueRefusedException}.
  */
 public interface MessageQueues {
 
@@ -26,7 +26,9 @@ public interface MessageQueues {
     /** Changes a queue. Its name, filter and type cannot change. */
     QueueView update(MessageQueueSettings settings);
 
-    /** Renames a queue. Subscribers of the former name keep receiving its messages until another queue has that name. */
+    /**
+     * Renames a queue. Subscribers of the former name keep receiving its messages until another queue has that name.
+     */
     QueueView rename(String name, String to);
 
     /** Deletes a queue with its messages; its subscriptions wait for the name to exist again. */

@@ -35,7 +35,10 @@ final class QueueAutoCreator {
         failures = new RepeatedWarning(context.nanoTime());
     }
 
-    /** Completes when the queue has subscribed at the local broker, is not to be created, or creation has failed or timed out. */
+    /**
+     * Completes when the queue has subscribed at the local broker, is not to be created, or creation has failed or
+     * timed out.
+     */
     CompletableFuture<?> createIfMissing(QueueTopic topic) {
         String name = topic.name();
         MessageQueueSettings settings = topic.filter() == null || topic.shared()

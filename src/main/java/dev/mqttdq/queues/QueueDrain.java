@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The drain state of this instance's queues. Thread-safe. A queue with an owner unsubscribes only through {@link QueuePlacement},
- * because until then no other instance receives its messages.
+ * The drain state of this instance's queues. Thread-safe. A queue with an owner unsubscribes only through
+ * {@link QueuePlacement}, because until then no other instance receives its messages.
  */
 final class QueueDrain {
 

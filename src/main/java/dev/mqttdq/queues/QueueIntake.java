@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends received messages to a queue's store, with their key for a last-value queue. A message without a key is counted and not stored.
- * Thread-safe.
+ * Appends received messages to a queue's store, with their key for a last-value queue. A message without a key is
+ * counted and not stored. Thread-safe.
  */
 final class QueueIntake {
 

@@ -43,8 +43,9 @@ import org.springframework.context.event.EventListener;
 import org.springframework.core.annotation.Order;
 
 /**
- * Runs this instance's message queues, and serializes all changes to them on one thread. {@link QueueDefinitions} decides which
- * queues exist, {@link QueuePlacement} where they run, and {@link QueueDrain} when the instance can leave.
+ * Runs this instance's message queues, and serializes all changes to them on one thread. {@link QueueDefinitions}
+ * decides which queues exist, {@link QueuePlacement} where they run, and {@link QueueDrain} when the instance can
+ * leave.
  */
 final class QueueManager extends LifecycleManager<ManagedQueue>
         implements MessageQueues, QueueSubscriptions, QueueLifecycle {
@@ -358,7 +359,9 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         return drain.progress(super.remains(), here());
     }
 
-    /** Stops dispatching before the listener closes, so that consumers can still acknowledge their messages in flight. */
+    /**
+     * Stops dispatching before the listener closes, so that consumers can still acknowledge their messages in flight.
+     */
     @EventListener(ContextClosedEvent.class)
     @Order(Phases.Shutdown.DISPATCH)
     void quiesce() {

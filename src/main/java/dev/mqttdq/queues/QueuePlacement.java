@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Hands queues over to their owners. Confined to the manager's thread.
  *
- * <p>The new owner subscribes first. This instance then unsubscribes, transfers its dead letters, delivers its backlog and
- * deletes its copy. Both instances are in one share group meanwhile, so each message reaches exactly one of them.
+ * <p>The new owner subscribes first. This instance then unsubscribes, transfers its dead letters, delivers its backlog
+ * and deletes its copy. Both instances are in one share group meanwhile, so each message reaches exactly one of them.
  */
 final class QueuePlacement {
 

@@ -21,8 +21,9 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored state of each queue: its log, its dead letters, and the catalog entries {@code <id>.sent} ({@link SentMark}) and
- * {@code <id>.deleted}. All are named by ID, so that a recreated queue inherits nothing. Methods throw {@link StorageException}.
+ * The stored state of each queue: its log, its dead letters, and the catalog entries {@code <id>.sent}
+ * ({@link SentMark}) and {@code <id>.deleted}. All are named by ID, so that a recreated queue inherits nothing. Methods
+ * throw {@link StorageException}.
  */
 final class QueueStores {
 
@@ -78,7 +79,10 @@ final class QueueStores {
         return engine.logs().exists(directory(id)) || engine.logs().exists(engine.deadLetterLog(id));
     }
 
-    /** Records the intent to delete a queue, so that the deletion resumes after a crash. Empty, so that it works on a full disk. */
+    /**
+     * Records the intent to delete a queue, so that the deletion resumes after a crash. Empty, so that it works on a
+     * full disk.
+     */
     void condemn(String id) {
         engine.catalog()
                 .write(

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Matches client subscriptions with running queues by name. A subscription waits if its queue is missing or has another filter. It has a
- * {@link Relay} to each peer that may hold messages for it. Thread-safe and non-blocking.
+ * Matches client subscriptions with running queues by name. A subscription waits if its queue is missing or has another
+ * filter. It has a {@link Relay} to each peer that may hold messages for it. Thread-safe and non-blocking.
  */
 final class Subscriptions {
 

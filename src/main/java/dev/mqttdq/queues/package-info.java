@@ -1,6 +1,6 @@
 /**
- * Named, durable message queues for MQTT consumers. A queue stores the local broker's messages that match its filter, and delivers each
- * until a consumer acknowledges it.
+ * Named, durable message queues for MQTT consumers. A queue stores the local broker's messages that match its filter,
+ * and delivers each until a consumer acknowledges it.
  */
 @NullMarked
 package dev.mqttdq.queues;

@@ -27,10 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies of a bridge's delivered messages, in a partition of their own. Only a delivery adds one, so a message that was deleted, expired
- * or replaced is never among them. Delivery does not wait for the copy: a crash or a slow disk may leave one out. Thread-safe.
+ * Copies of a bridge's delivered messages, in a partition of their own. Only a delivery adds one, so a message that was
+ * deleted, expired or replaced is never among them. Delivery does not wait for the copy: a crash or a slow disk may
+ * leave one out. Thread-safe.
  *
- * <p>A record's time is that of the delivery, so that the partition's age limit counts from there. Its key is the original arrival time.
+ * <p>A record's time is that of the delivery, so that the partition's age limit counts from there. Its key is the
+ * original arrival time.
  */
 public final class DeliveredMessages {
 
@@ -51,7 +53,8 @@ public final class DeliveredMessages {
     public record DeliveredMessage(long offset, BridgeMessage message, long deliveredAtMillis) {}
 
     /** @param next where to continue; null after the last message */
-    public record Page(List<DeliveredMessage> entries, @Nullable Long next) {}
+    public record Page(
+            List<DeliveredMessage> entries, @Nullable Long next) {}
 
     /** @param next where to continue; null after the last message */
     public record Deleted(int messages, @Nullable Long next) {}
@@ -248,7 +251,9 @@ public final class DeliveredMessages {
     public CompletableFuture<Deleted> delete(ReplayRange range, Span span) {
         return read(span, range::contains)
                 .thenCompose(page -> partition
-                        .delete(page.entries.stream().map(DeliveredMessage::offset).toList())
+                        .delete(page.entries.stream()
+                                .map(DeliveredMessage::offset)
+                                .toList())
                         .thenApply(messages -> new Deleted(messages, page.next)));
     }
 

@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Sends a range of kept messages again. It appends a small chunk to the bridge's queue whenever nothing else waits there, so live
- * messages go first, and batching, retries and dead letters apply as to any message. Belongs to the bridge's ingress loop.
+ * Sends a range of kept messages again. It appends a small chunk to the bridge's queue whenever nothing else waits
+ * there, so live messages go first, and batching, retries and dead letters apply as to any message. Belongs to the
+ * bridge's ingress loop.
  */
 final class Replay {
 

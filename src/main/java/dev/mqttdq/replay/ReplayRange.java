@@ -3,8 +3,8 @@ package dev.mqttdq.replay;
 import dev.mqttdq.message.TopicFilter;
 
 /**
- * Selects the kept messages that were received or delivered within a period. After an outage those times differ, and an operator may
- * know either.
+ * Selects the kept messages that were received or delivered within a period. After an outage those times differ, and an
+ * operator may know either.
  *
  * @param fromMillis inclusive, by the message clock
  * @param toMillis exclusive

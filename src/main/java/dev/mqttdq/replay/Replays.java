@@ -55,7 +55,10 @@ public final class Replays {
         /** Returns the free bytes of the volume; empty if the engine cannot tell. May block. */
         OptionalLong freeBytes();
 
-        /** Stores, for later runs, that copies from before this time are missing. Returns false if that failed. May block. */
+        /**
+         * Stores, for later runs, that copies from before this time are missing. Returns false if that failed. May
+         * block.
+         */
         boolean saveGap(long millis);
     }
 
@@ -186,7 +189,8 @@ public final class Replays {
     /**
      * Returns false if another replay is active.
      *
-     * @param previewed the span of a preview, which excludes the messages that were delivered since; null for all that is kept now
+     * @param previewed the span of a preview, which excludes the messages that were delivered since; null for all that
+     *     is kept now
      */
     public boolean start(ReplayRange range, DeliveredMessages.@Nullable Span previewed) {
         Replay before = latest.get();

@@ -6,7 +6,8 @@ import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
 
 /**
- * The current statistics of a queue. Counters start with the process, and messages found on disk at startup count as enqueued.
+ * The current statistics of a queue. Counters start with the process, and messages found on disk at startup count as
+ * enqueued.
  *
  * @param messages Stored messages, including those in flight
  * @param bytes Total size of the stored messages

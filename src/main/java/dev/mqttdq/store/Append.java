@@ -16,7 +16,9 @@ public record Append(BridgeMessage message, @Nullable String key, AppendListener
     /** Starts the key of a bridge's restored retained message, which under {@code keep = latest} replaces nothing. */
     public static final String RESTORED = "restored ";
 
-    /** Starts the key of a replayed message, and is followed by its original arrival time. It replaces nothing either. */
+    /**
+     * Starts the key of a replayed message, and is followed by its original arrival time. It replaces nothing either.
+     */
     private static final String REPLAYED = "replayed ";
 
     public static String replayedKey(long arrivedAtMillis) {

@@ -9,12 +9,13 @@ import org.jspecify.annotations.Nullable;
  * How one partition keeps its messages.
  *
  * @param segmentBytes largest segment file, in bytes
- * @param maxTotalBytes maximum size of one partition on disk; above it, the oldest messages are dropped ({@link DropReason#OVERFLOW}); {@link Long#MAX_VALUE} for no bound
+ * @param maxTotalBytes maximum size of one partition on disk; above it, the oldest messages are dropped
+ *     ({@link DropReason#OVERFLOW}); {@link Long#MAX_VALUE} for no bound
  * @param syncAlways true: fsync before {@link AppendListener#stored}; false: leave it to the operating system
  * @param use what the partition is for
  * @param limits further limits
- * @param priority the priority of a queue's message, from 0 to 9; null for no priorities. If it differs from the previous function,
- *     all messages are read again. Its {@code toString} must identify it across processes.
+ * @param priority the priority of a queue's message, from 0 to 9; null for no priorities. If it differs from the
+ *     previous function, all messages are read again. Its {@code toString} must identify it across processes.
  * @param commitInterval how long the caller collects messages before it appends them; the log then saves writes in turn
  * @param waitsWhenFull whether appends wait at {@code maxTotalBytes}, so that nothing is dropped
  */

@@ -3,8 +3,8 @@ package dev.mqttdq.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consistent view of a partition. {@code buffered + dispatched} messages have no settlement on disk yet. Of these, {@code messages}
- * are not settled in memory either, and {@code inflight} of those are dispatched.
+ * A consistent view of a partition. {@code buffered + dispatched} messages have no settlement on disk yet. Of these,
+ * {@code messages} are not settled in memory either, and {@code inflight} of those are dispatched.
  *
  * @param buffered undispatched messages without a settlement on disk
  * @param dispatched dispatched messages without a settlement on disk

@@ -62,8 +62,8 @@ public final class QueueCounters {
     }
 
     /**
-     * Adds the messages in a partition that has opened, as far as they are not counted yet. A failing disk can keep more than was
-     * counted, and let a partition open long after the others.
+     * Adds the messages in a partition that has opened, as far as they are not counted yet. A failing disk can keep
+     * more than was counted, and let a partition open long after the others.
      */
     public void found(long count) {
         long known = toFindAgain.getAndUpdate(left -> Math.max(0, left - count));

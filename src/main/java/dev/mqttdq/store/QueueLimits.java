@@ -6,15 +6,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * How much a message queue keeps. {@link Long#MAX_VALUE} stands for no limit, in each of the three.
  *
- * <p>The oldest undispatched messages are dropped one by one, including the newest if necessary, until the queue is within its limits.
- * Dispatched messages count but are never dropped. Only they can exceed the limits, and only until they are settled or released.
+ * <p>The oldest undispatched messages are dropped one by one, including the newest if necessary, until the queue is
+ * within its limits. Dispatched messages count but are never dropped. Only they can exceed the limits, and only until
+ * they are settled or released.
  *
  * @param maxMessages maximum number of unsettled messages
  * @param maxMessageBytes maximum size of their records: topic, payload, properties and key, 22 bytes for each message
  *     and up to 8 for each property and key; see {@link PartitionSnapshot#liveBytes}
- * @param retentionMillis how long after its arrival a message is kept and dispatched, by the wall clock, in milliseconds
- * @param evictionHandler receives each evicted message and the reason on the partition's thread, and must settle it like a dispatched
- *     one; null to drop such messages at once
+ * @param retentionMillis how long after its arrival a message is kept and dispatched, by the wall clock, in
+ *     milliseconds
+ * @param evictionHandler receives each evicted message and the reason on the partition's thread, and must settle it
+ *     like a dispatched one; null to drop such messages at once
  */
 public record QueueLimits(
         long maxMessages,

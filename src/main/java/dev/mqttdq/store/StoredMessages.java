@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets an operator browse and delete the messages of partitions that are in use. Browsing does not affect delivery. Each call reads
- * and holds a bounded amount, and blocks until the disk has responded.
+ * Lets an operator browse and delete the messages of partitions that are in use. Browsing does not affect delivery.
+ * Each call reads and holds a bounded amount, and blocks until the disk has responded.
  */
 public final class StoredMessages {
 

@@ -4,8 +4,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds a stream ID to the key of a message that a batching bridge stores. The ID and the offset identify the message to the receiver.
- * The ID is new each time a partition is opened, so that no purge, restored backup or power failure gives two messages one identity.
+ * Adds a stream ID to the key of a message that a batching bridge stores. The ID and the offset identify the message to
+ * the receiver. The ID is new each time a partition is opened, so that no purge, restored backup or power failure gives
+ * two messages one identity.
  */
 public final class StreamKeys {
 

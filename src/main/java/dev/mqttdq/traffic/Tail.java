@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The latest delivered messages that match a filter. Viewers read it with a cursor, and the bridge overwrites it without regard to them,
- * so a slow viewer misses messages and never slows the bridge. Thread-safe.
+ * The latest delivered messages that match a filter. Viewers read it with a cursor, and the bridge overwrites it
+ * without regard to them, so a slow viewer misses messages and never slows the bridge. Thread-safe.
  */
 public final class Tail implements Consumer<BridgeMessage> {
 

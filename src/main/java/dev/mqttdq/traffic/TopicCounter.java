@@ -13,9 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
- * Finds the heaviest topics by bytes and by messages in fixed memory, with the Space-Saving algorithm and eviction in batches. Counts
- * are exact up to {@value #CAPACITY} topics. Beyond that, a count is too low by at most the reported error, which is at most 1/{@value
- * #KEPT} of the total. Thread-safe.
+ * Finds the heaviest topics by bytes and by messages in fixed memory, with the Space-Saving algorithm and eviction in
+ * batches. Counts are exact up to {@value #CAPACITY} topics. Beyond that, a count is too low by at most the reported
+ * error, which is at most 1/{@value #KEPT} of the total. Thread-safe.
  */
 final class TopicCounter implements Consumer<BridgeMessage> {
 

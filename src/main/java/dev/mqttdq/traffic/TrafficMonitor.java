@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * Attaches topic counters and tails to bridges when they are requested, and detaches them a minute after the last request. With {@code
- * traffic.count_topics}, every bridge keeps its counter. Thread-safe; the bridges never take this lock.
+ * Attaches topic counters and tails to bridges when they are requested, and detaches them a minute after the last
+ * request. With {@code traffic.count_topics}, every bridge keeps its counter. Thread-safe; the bridges never take this
+ * lock.
  */
 public final class TrafficMonitor implements DataPath {
 

@@ -10,7 +10,9 @@ import dev.mqttdq.cluster.view.ClusterViews;
 import dev.mqttdq.config.settings.BridgeSettings;
 import java.nio.charset.StandardCharsets;
 
-/** The bridge's own account of a probe's messages. It explains a failure, and is the only evidence without a subscriber. */
+/**
+ * The bridge's own account of a probe's messages. It explains a failure, and is the only evidence without a subscriber.
+ */
 final class BridgeProgress {
 
     private final String bridge;

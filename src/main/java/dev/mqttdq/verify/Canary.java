@@ -28,7 +28,10 @@ import org.slf4j.event.Level;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
 
-/** Verifies the topics in {@code canary.topics} periodically, on the thread {@code canary}, and exports the last results. */
+/**
+ * Verifies the topics in {@code canary.topics} periodically, on the thread {@code canary}, and exports the last
+ * results.
+ */
 @Component
 final class Canary implements SmartLifecycle {
 

@@ -9,8 +9,8 @@ import org.springframework.integration.mqtt.inbound.AbstractMqttMessageDrivenCha
 import org.springframework.integration.mqtt.outbound.AbstractMqttMessageHandler;
 
 /**
- * A Paho client for a single connection, shared by Spring Integration's handler and adapter. The framework's own client managers
- * reconnect forever and hide reason codes.
+ * A Paho client for a single connection, shared by Spring Integration's handler and adapter. The framework's own client
+ * managers reconnect forever and hide reason codes.
  */
 @SuppressWarnings("removal") // Spring Integration 7.2 deprecates its Paho adapters.
 abstract class PahoClient<T, C> implements ClientManager<T, C> {

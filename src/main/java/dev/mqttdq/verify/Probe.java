@@ -20,7 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** One verification: subscribes at the destination, publishes numbered messages at the source, and compares. Used once. */
+/**
+ * One verification: subscribes at the destination, publishes numbered messages at the source, and compares. Used once.
+ */
 final class Probe {
 
     private static final long POLL_MILLIS = 200;
@@ -139,7 +141,10 @@ final class Probe {
         return waitFor(this::isComplete, grace()) ? verified() : diagnose(observer);
     }
 
-    /** Acknowledged messages are missing. Publishing directly shows whether the broker denies writing or reading the topic. */
+    /**
+     * Acknowledged messages are missing. Publishing directly shows whether the broker denies writing or reading the
+     * topic.
+     */
     private Verification diagnose(ProbeConnection observer) {
         if (bridge.batch().receipts()) {
             return confirmedByReceipt();

@@ -148,7 +148,9 @@ final class ProbeConnection implements AutoCloseable {
         adapter.setCompletionTimeout(2L * PahoClient.DISCONNECT_MILLIS);
     }
 
-    /** Publishes with QoS 1 and waits for the acknowledgement. Returns the broker's reason if it refused the message. */
+    /**
+     * Publishes with QoS 1 and waits for the acknowledgement. Returns the broker's reason if it refused the message.
+     */
     Optional<String> publish(byte[] payload, Deadline deadline) throws IOException {
         client.awaitRoom(deadline);
         try {

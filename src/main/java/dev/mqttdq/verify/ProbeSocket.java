@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection to a broker, which Paho uses as a plain socket. Paho's own TLS would override the configured SNI and ALPN, and
- * owning the socket lets the probe end a client in any state.
+ * One connection to a broker, which Paho uses as a plain socket. Paho's own TLS would override the configured SNI and
+ * ALPN, and owning the socket lets the probe end a client in any state.
  */
 final class ProbeSocket extends SocketFactory implements AutoCloseable {
 

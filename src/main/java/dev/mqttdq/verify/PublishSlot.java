@@ -10,8 +10,9 @@ import org.eclipse.paho.mqttv5.common.MqttException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a Paho client within the broker's Receive Maximum. Paho reports an acknowledgement before its callback thread frees the in-flight
- * slot, so even a publisher that waits for each one can exceed the limit. That thread calls the listener after freeing the slot.
+ * Keeps a Paho client within the broker's Receive Maximum. Paho reports an acknowledgement before its callback thread
+ * frees the in-flight slot, so even a publisher that waits for each one can exceed the limit. That thread calls the
+ * listener after freeing the slot.
  *
  * <p>Owned by the publishing thread.
  */

@@ -1,4 +1,7 @@
-/** End-to-end verification of bridges with Spring Integration MQTT and Eclipse Paho, a client independent of the data path. */
+/**
+ * End-to-end verification of bridges with Spring Integration MQTT and Eclipse Paho, a client independent of the data
+ * path.
+ */
 @NullMarked
 package dev.mqttdq.verify;
 

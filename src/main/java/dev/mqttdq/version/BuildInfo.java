@@ -10,7 +10,8 @@ import java.util.Properties;
  * Identifies a build. It reads the files behind {@code /actuator/info} itself, because commands run without Spring.
  *
  * @param version the version in {@code pom.xml}, or {@code development} if Maven did not build the classes
- * @param commit the abbreviated Git commit, with {@code -dirty} if files were changed, or {@code unknown} for a source archive
+ * @param commit the abbreviated Git commit, with {@code -dirty} if files were changed, or {@code unknown} for a source
+ *     archive
  */
 public record BuildInfo(String version, String commit) {
 

@@ -39,8 +39,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /**
  * Brings a service into the trouble that the alert rules are about, and has Prometheus judge by what it says of itself
- * meanwhile. Each look at it stands for five minutes. What takes a slow disk, or a quarter of an hour of somebody who hangs,
- * stands in {@code grafana/alerts.test.yaml} alone.
+ * meanwhile. Each look at it stands for five minutes. What takes a slow disk, or a quarter of an hour of somebody who
+ * hangs, stands in {@code grafana/alerts.test.yaml} alone.
  */
 @RequiresPrograms({"promtool", "mosquitto"})
 @Tag("slow")

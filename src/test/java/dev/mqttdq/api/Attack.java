@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps many connections to a port of ours, each of which begins a request and never ends it, or never reads what it gets.
- * Whatever is ended is begun anew. One thread does it all.
+ * Keeps many connections to a port of ours, each of which begins a request and never ends it, or never reads what it
+ * gets. Whatever is ended is begun anew. One thread does it all.
  */
 final class Attack implements AutoCloseable {
 

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whoever can reach the ports, without a login, stops neither the probes of the kubelet nor the messages. Each attack lasts for
- * some rounds, or as long as said: {@code ./mvnw test -Dtest=AttackIT -Dattack.duration=PT10M}.
+ * Whoever can reach the ports, without a login, stops neither the probes of the kubelet nor the messages. Each attack
+ * lasts for some rounds, or as long as said: {@code ./mvnw test -Dtest=AttackIT -Dattack.duration=PT10M}.
  */
 @Tag("slow")
 class AttackIT {

@@ -24,9 +24,9 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * What the documents say about {@code curl} works as it stands there: each block is given to a shell, after those of its
- * document that only set variables. A {@code .curlrc} alone leads the ports of the documents to those of the test, and makes an
- * error of each answer from 400 on.
+ * What the documents say about {@code curl} works as it stands there: each block is given to a shell, after those of
+ * its document that only set variables. A {@code .curlrc} alone leads the ports of the documents to those of the test,
+ * and makes an error of each answer from 400 on.
  */
 @RequiresPrograms({"bash", "curl", "jq", "openssl"})
 @Tag("slow")

@@ -18,8 +18,8 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * The first run and the editor in a real browser, against the whole service and its file. The first bridge has two brokers, the
- * later ones have no remote.
+ * The first run and the editor in a real browser, against the whole service and its file. The first bridge has two
+ * brokers, the later ones have no remote.
  */
 @RequiresPrograms("mosquitto")
 @Tag("slow")

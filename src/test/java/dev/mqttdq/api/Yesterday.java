@@ -13,7 +13,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A day behind the bridges and queues that pictures are taken of: their remote, or consumer, was away for some hours. */
+/**
+ * A day behind the bridges and queues that pictures are taken of: their remote, or consumer, was away for some hours.
+ */
 final class Yesterday {
 
     private static final int MINUTES = 24 * 60;

@@ -9,7 +9,10 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** Runs a benchmark several times and merges its Markdown tables. Uses only the JDK, because it is launched as a source file. */
+/**
+ * Runs a benchmark several times and merges its Markdown tables. Uses only the JDK, because it is launched as a source
+ * file.
+ */
 final class Repeat {
 
     private static final Pattern NUMBER = Pattern.compile("NaN|(\\d{1,3}(,\\d{3})+|\\d+)(\\.\\d+)?");

@@ -26,8 +26,9 @@ import org.springframework.util.FileSystemUtils;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Drains a backlog over an emulated link in batches, beside mosquitto's tuned bridge. The capture has one message per line: a time, a
- * topic and a JSON payload. The published figures use vehicle positions of Helsinki Region Transport (HSL).
+ * Drains a backlog over an emulated link in batches, beside mosquitto's tuned bridge. The capture has one message per
+ * line: a time, a topic and a JSON payload. The published figures use vehicle positions of Helsinki Region Transport
+ * (HSL).
  */
 final class BatchedLinkBench {
 

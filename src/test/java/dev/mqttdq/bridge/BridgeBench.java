@@ -17,13 +17,14 @@ import org.awaitility.Awaitility;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Measures a bridge, as it is by default, beside mosquitto's own bridge, which keeps its messages in
- * memory, with the same messages in the same run: publisher, brokers, the service and the subscriber share one machine. Prints
- * a table in Markdown.
+ * Measures a bridge, as it is by default, beside mosquitto's own bridge, which keeps its messages in memory, with the
+ * same messages in the same run: publisher, brokers, the service and the subscriber share one machine. Prints a table
+ * in Markdown.
  *
- * <p>Arguments: messages for each figure (100,000), QoS (1), {@code proto_ver} towards the remote (v5), {@code max_inflight} (auto),
- * and the peer: {@code mosquitto} or the commit of a release from 0.4.0 on. {@code top} instead measures {@code traffic.count_topics}
- * beside the same build without it. Two services run side by side and take turns, and each figure is the median of their passes.
+ * <p>Arguments: messages for each figure (100,000), QoS (1), {@code proto_ver} towards the remote (v5),
+ * {@code max_inflight} (auto), and the peer: {@code mosquitto} or the commit of a release from 0.4.0 on. {@code top}
+ * instead measures {@code traffic.count_topics} beside the same build without it. Two services run side by side and
+ * take turns, and each figure is the median of their passes.
  */
 final class BridgeBench {
 
@@ -116,7 +117,10 @@ final class BridgeBench {
                 ours.perSecond / theirs.perSecond);
     }
 
-    /** One pass to warm up the load clients. Each has new brokers, because at QoS 2 mosquitto's bridge can leave messages behind. */
+    /**
+     * One pass to warm up the load clients. Each has new brokers, because at QoS 2 mosquitto's bridge can leave
+     * messages behind.
+     */
     private Figures mosquitto() throws Exception {
         mosquittoOnce();
         return mosquittoOnce();
@@ -152,7 +156,10 @@ final class BridgeBench {
         }
     }
 
-    /** One pass varies by a third with the machine's speed and the JIT compiler's work, which would hide any smaller difference. */
+    /**
+     * One pass varies by a third with the machine's speed and the JIT compiler's work, which would hide any smaller
+     * difference.
+     */
     private List<Figures> inTurns(
             UnaryOperator<ServiceProcess.Builder> one, UnaryOperator<ServiceProcess.Builder> other) throws Exception {
         try (Mosquitto firstRemote = broker();
@@ -303,8 +310,8 @@ final class BridgeBench {
     }
 
     /**
-     * Of a process, as Linux counts it, without Java's compilers, which must not come and go: these rest when a service has run
-     * for a while.
+     * Of a process, as Linux counts it, without Java's compilers, which must not come and go: these rest when a service
+     * has run for a while.
      */
     static long cpuMicros(long pid) throws IOException {
         Path process = Path.of("/proc/" + pid);

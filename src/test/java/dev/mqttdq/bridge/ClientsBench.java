@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Measures each {@link Launch} beside mosquitto's own bridge, with {@code mosquitto_pub} and {@code mosquitto_sub} as the clients. The
- * bridges take turns, and each ratio is computed within a turn. Prints a table in Markdown.
+ * Measures each {@link Launch} beside mosquitto's own bridge, with {@code mosquitto_pub} and {@code mosquitto_sub} as
+ * the clients. The bridges take turns, and each ratio is computed within a turn. Prints a table in Markdown.
  *
  * <p>Arguments: the number of measured turns (5), and the launches (all).
  */

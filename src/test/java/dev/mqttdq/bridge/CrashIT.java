@@ -21,8 +21,8 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /**
- * A real SIGKILL with messages on disk and in flight: all arrive, in order per topic, and the counters of the next process add up. The
- * simulation varies the moment.
+ * A real SIGKILL with messages on disk and in flight: all arrive, in order per topic, and the counters of the next
+ * process add up. The simulation varies the moment.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ExtendWith(OutputCaptureExtension.class)

@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * From the publishers to a subscriber at the remote: the listener with fsync, beside mosquitto with its in-memory bridge.
- * They take turns, and each ratio is computed within a turn. Argument: the number of measured turns (5).
+ * From the publishers to a subscriber at the remote: the listener with fsync, beside mosquitto with its in-memory
+ * bridge. They take turns, and each ratio is computed within a turn. Argument: the number of measured turns (5).
  */
 final class DirectBench {
 

@@ -85,7 +85,10 @@ final class EngineBench {
         return started.awaitReady();
     }
 
-    /** The pause is the longest gap between two new messages at the remote broker. The rate limit keeps the backlog from draining. */
+    /**
+     * The pause is the longest gap between two new messages at the remote broker. The rate limit keeps the backlog from
+     * draining.
+     */
     private void takeover(Mosquitto local, Mosquitto remote) throws Exception {
         String config = BridgeBench.CONFIG.formatted(local.address(), remote.address(), "v5")
                 + "bridges.bench.max_publish_rate = 100";

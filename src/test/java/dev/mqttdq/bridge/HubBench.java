@@ -21,8 +21,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Measures how the cost of a receiver grows with its sites, each of which has four streams. Arguments: the seconds of load (default 30),
- * then numbers of sites (default 200 and 2,000).
+ * Measures how the cost of a receiver grows with its sites, each of which has four streams. Arguments: the seconds of
+ * load (default 30), then numbers of sites (default 200 and 2,000).
  */
 final class HubBench {
 

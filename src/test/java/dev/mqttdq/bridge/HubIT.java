@@ -36,7 +36,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Fifty sites send to one receiver, whose queue is too small and which is killed twice. One site floods it, and one sends rubbish. */
+/**
+ * Fifty sites send to one receiver, whose queue is too small and which is killed twice. One site floods it, and one
+ * sends rubbish.
+ */
 @Tag("system")
 @RequiresPrograms("mosquitto")
 class HubIT {

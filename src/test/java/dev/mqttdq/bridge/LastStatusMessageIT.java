@@ -12,7 +12,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A stopped site must not stay online: DISCONNECT cancels the will, so it may only follow an acknowledged offline status. */
+/**
+ * A stopped site must not stay online: DISCONNECT cancels the will, so it may only follow an acknowledged offline
+ * status.
+ */
 class LastStatusMessageIT {
 
     @ParameterizedTest

@@ -19,11 +19,11 @@ import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Measures link utilization, alarm latency and bytes per message while a backlog drains over an emulated link, for this service and
- * for mosquitto's bridge, the latter with default and tuned settings. Arguments are links as {@code KBIT:RTT_MS},
- * {@code metered} for only the {@link MeteredLinkBench}, {@code readings [MILLIS...]} or {@code retained [LINES...]} for the
- * {@link MeteredTrafficBench}, {@code flapping [SECONDS]} for the {@link FlappingLinkBench} and the
- * {@link ReconnectStormBench}, {@code storms [SECONDS]} for only the latter, or
+ * Measures link utilization, alarm latency and bytes per message while a backlog drains over an emulated link, for this
+ * service and for mosquitto's bridge, the latter with default and tuned settings. Arguments are links as
+ * {@code KBIT:RTT_MS}, {@code metered} for only the {@link MeteredLinkBench}, {@code readings [MILLIS...]} or
+ * {@code retained [LINES...]} for the {@link MeteredTrafficBench}, {@code flapping [SECONDS]} for the
+ * {@link FlappingLinkBench} and the {@link ReconnectStormBench}, {@code storms [SECONDS]} for only the latter, or
  * {@code batches CAPTURE [KBIT...]} for the {@link BatchedLinkBench}.
  */
 final class LinkBench {
@@ -129,7 +129,9 @@ final class LinkBench {
         }
     }
 
-    /** Alarms get a connection of their own, as in the service. The tuned window is twice the bandwidth-delay product. */
+    /**
+     * Alarms get a connection of their own, as in the service. The tuned window is twice the bandwidth-delay product.
+     */
     private String mosquitto(boolean tuned) throws Exception {
         // The alarm's Paho client reads the broker's Receive Maximum as a signed number.
         int window = tuned ? (int) Math.max(2, Math.min(32_767, 2L * kbit * rttMillis / 8 / PAYLOAD_BYTES)) : 20;

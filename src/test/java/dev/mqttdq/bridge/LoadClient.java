@@ -24,8 +24,8 @@ import java.util.function.IntFunction;
 import java.util.function.ObjIntConsumer;
 
 /**
- * A client of MQTT 3.1.1 that costs next to nothing, so that a measurement is one of brokers and bridges. It publishes numbered
- * messages or counts them, not both.
+ * A client of MQTT 3.1.1 that costs next to nothing, so that a measurement is one of brokers and bridges. It publishes
+ * numbered messages or counts them, not both.
  */
 final class LoadClient implements AutoCloseable {
 

@@ -46,8 +46,8 @@ import org.springframework.util.FileSystemUtils;
  * Logs devices in to a fresh service, first two at a time and then all at once, while a connected device publishes.
  * Each has its own account and loopback address, and retries a second after a failure.
  *
- * <p>Arguments: devices (2000), {@code tls} or {@code plain}, a device's connect timeout in seconds (30), and optionally
- * {@code shared}: all devices then use one account, and the launcher runs as on a small machine.
+ * <p>Arguments: devices (2000), {@code tls} or {@code plain}, a device's connect timeout in seconds (30), and
+ * optionally {@code shared}: all devices then use one account, and the launcher runs as on a small machine.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the channel, which causes a retry.
 public final class LoginBench {

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Counts the bytes that one outgoing TLS bridge exchanges while idle and for a reconnect, for this service and for mosquitto's
- * bridge. It counts TCP payload in both directions, so the results do not depend on the machine's load.
+ * Counts the bytes that one outgoing TLS bridge exchanges while idle and for a reconnect, for this service and for
+ * mosquitto's bridge. It counts TCP payload in both directions, so the results do not depend on the machine's load.
  */
 final class MeteredLinkBench {
 

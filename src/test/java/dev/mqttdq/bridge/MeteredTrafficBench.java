@@ -18,8 +18,8 @@ import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Counts what a bridge sends over a metered link: the bytes of a QoS 0 reading over TLS, beside mosquitto's bridge, and the retained
- * messages at the first start of an imported bridge. It counts TCP payload in both directions.
+ * Counts what a bridge sends over a metered link: the bytes of a QoS 0 reading over TLS, beside mosquitto's bridge, and
+ * the retained messages at the first start of an imported bridge. It counts TCP payload in both directions.
  */
 final class MeteredTrafficBench {
 

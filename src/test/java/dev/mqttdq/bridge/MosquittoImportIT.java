@@ -134,7 +134,10 @@ class MosquittoImportIT {
         return out.toString(StandardCharsets.UTF_8).replace("localhost", "127.0.0.1");
     }
 
-    /** Publishes the same at both, waits until the last messages have gone both ways, and says what both have seen by then. */
+    /**
+     * Publishes the same at both, waits until the last messages have gone both ways, and says what both have seen by
+     * then.
+     */
     private static List<List<String>> traffic(Mosquitto site, Mosquitto cloud, List<List<String>> expected) {
         try (Subscriber atSite = Subscriber.to(site, "#");
                 Subscriber inCloud = Subscriber.to(cloud, "#");

@@ -14,7 +14,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A mosquitto with {@code use_username_as_clientid}, at which each new connection displaces the other and replaces its session. */
+/**
+ * A mosquitto with {@code use_username_as_clientid}, at which each new connection displaces the other and replaces its
+ * session.
+ */
 @RequiresPrograms("mosquitto")
 class OneConnectionPerLoginIT {
 

@@ -12,8 +12,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Measures the resident memory of a service with one bridge, for each {@link Launch} at the same time: after an idle minute, and after a
- * minute with 200 messages/s that arrive one by one. Prints a table in Markdown.
+ * Measures the resident memory of a service with one bridge, for each {@link Launch} at the same time: after an idle
+ * minute, and after a minute with 200 messages/s that arrive one by one. Prints a table in Markdown.
  *
  * <p>Arguments: JVM options for one more row.
  */

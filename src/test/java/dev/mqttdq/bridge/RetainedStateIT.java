@@ -28,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Retained messages across outages, with the service as a process between two mosquitto brokers. A topic that ends in {@code z} is
- * retained last, so its copy marks the end of a restore.
+ * Retained messages across outages, with the service as a process between two mosquitto brokers. A topic that ends in
+ * {@code z} is retained last, so its copy marks the end of a restore.
  */
 @Tag("slow")
 class RetainedStateIT {

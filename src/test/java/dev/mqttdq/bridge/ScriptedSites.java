@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes the batches of any number of sites on one connection, and reads their receipts on another. One thread may publish. */
+/**
+ * Publishes the batches of any number of sites on one connection, and reads their receipts on another. One thread may
+ * publish.
+ */
 final class ScriptedSites implements AutoCloseable {
 
     /** The settings of a bridge that delivers a site's messages on {@code <site>/<stream>}. */

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Publishers that each await their PUBACK, on an emulated device whose flush takes 10 ms. With five bridges, each gets a
- * fifth of the publishers. Needs gcc. {@code -Dflush.ms} sets another time, which makes a busy machine matter less.
+ * Publishers that each await their PUBACK, on an emulated device whose flush takes 10 ms. With five bridges, each gets
+ * a fifth of the publishers. Needs gcc. {@code -Dflush.ms} sets another time, which makes a busy machine matter less.
  */
 final class SlowFlushBench {
 

@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whatever can happen to links, brokers and the service, at random, while messages of QoS 1 and 2 go to a remote of MQTT 3.1.1
- * and one of MQTT 5: none that the local broker acknowledged is missing, first arrivals are in order, and the counters close.
+ * Whatever can happen to links, brokers and the service, at random, while messages of QoS 1 and 2 go to a remote of
+ * MQTT 3.1.1 and one of MQTT 5: none that the local broker acknowledged is missing, first arrivals are in order, and
+ * the counters close.
  *
  * <p>For a long run, use {@code -Dtorture.duration=PT10M -Dtorture.kills=5}; {@code -Dtorture.seed} selects other
  * faults.
@@ -188,7 +189,10 @@ class TortureIT {
         publisher.publishEach(10, 2, TWICE);
     }
 
-    /** Where the test itself would miss messages, they are let through before: the service is in question, not the brokers. */
+    /**
+     * Where the test itself would miss messages, they are let through before: the service is in question, not the
+     * brokers.
+     */
     private void restart(Mosquitto broker, Publisher publisher, TcpProxy toRemote) {
         if (broker == local) {
             assertThat(publisher.awaitAcknowledged()).isZero();

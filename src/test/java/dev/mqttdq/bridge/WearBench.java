@@ -19,10 +19,12 @@ import java.util.stream.IntStream;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Measures the bytes written to the device, beside SQLite in WAL mode. All subjects run at once, each on an ext4 file system of its own.
- * Messages of 200 bytes arrive evenly. Prints a table in Markdown. Needs root, mosquitto and sqlite3.
+ * Measures the bytes written to the device, beside SQLite in WAL mode. All subjects run at once, each on an ext4 file
+ * system of its own. Messages of 200 bytes arrive evenly. Prints a table in Markdown. Needs root, mosquitto and
+ * sqlite3.
  *
- * <p>Argument: the seconds to measure, 900 by default. A shared journal takes about 450 s for one round at 10 messages/s.
+ * <p>Argument: the seconds to measure, 900 by default. A shared journal takes about 450 s for one round at 10
+ * messages/s.
  */
 final class WearBench {
 

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each broker with its default limits, as source and as remote; {@code docs/install/broker-compatibility.md} has the results. */
+/**
+ * Each broker with its default limits, as source and as remote; {@code docs/install/broker-compatibility.md} has the
+ * results.
+ */
 @Tag("system")
 @RequiresPrograms("mosquitto")
 @Tag("brokers")
@@ -108,7 +111,10 @@ class BrokerMatrixIT {
         }
     }
 
-    /** Messages may be missing only if the broker never delivered them, and a warning says that it may have dropped some. */
+    /**
+     * Messages may be missing only if the broker never delivered them, and a warning says that it may have dropped
+     * some.
+     */
     private static void assertAllArriveOrLossIsNamed(String phase, CountedTraffic traffic, ServiceProcess service) {
         await().atMost(Duration.ofMinutes(3)).during(Duration.ofSeconds(3)).untilAsserted(() -> {
             if (traffic.missing() > 0) {

@@ -30,7 +30,10 @@ final class BrokerProcess implements TestBroker {
     private final Path log;
     private @Nullable Process process;
 
-    /** @param script runs in the directory, with the program as {@code $0} and the MQTT port as {@code $1}, then two spare ports */
+    /**
+     * @param script runs in the directory, with the program as {@code $0} and the MQTT port as {@code $1}, then two
+     *     spare ports
+     */
     private BrokerProcess(Path directory, Object program, String script) {
         List<Integer> ports = Ports.free(3);
         port = ports.get(0);

@@ -15,8 +15,8 @@ import org.eclipse.paho.client.mqttv3.MqttException;
 import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 
 /**
- * Numbered QoS 1 messages from one broker to another, over MQTT 3.1.1, which every broker speaks. Each topic has its own subscriber,
- * so that the destination's queue limit per client is never the cause of a loss.
+ * Numbered QoS 1 messages from one broker to another, over MQTT 3.1.1, which every broker speaks. Each topic has its
+ * own subscriber, so that the destination's queue limit per client is never the cause of a loss.
  */
 final class CountedTraffic implements AutoCloseable {
 

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Three instances that know each other by a list and share one subscription at one broker. The last one has a process of its own, to
- * be frozen and killed.
+ * Three instances that know each other by a list and share one subscription at one broker. The last one has a process
+ * of its own, to be frozen and killed.
  */
 @RequiresPrograms("mosquitto")
 @Tag("slow")

@@ -51,7 +51,9 @@ class DefaultsIT {
         }
     }
 
-    /** The remote is unreachable during the switch, so both the disk and the old session at the remote hold messages. */
+    /**
+     * The remote is unreachable during the switch, so both the disk and the old session at the remote hold messages.
+     */
     @Test
     @Tag("slow")
     @Tag("ci")

@@ -23,7 +23,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
-/** One Kafka node, two instances and a bridge with counted traffic. Enter kills the bridge's owner. Nothing is kept between runs. */
+/**
+ * One Kafka node, two instances and a bridge with counted traffic. Enter kills the bridge's owner. Nothing is kept
+ * between runs.
+ */
 final class KafkaDemo {
     private static final List<String> NODES = List.of("demo-a", "demo-b");
 

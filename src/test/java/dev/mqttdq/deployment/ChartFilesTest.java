@@ -15,8 +15,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * What the chart holds of other files. {@code mvn test -Dtest=ChartFilesTest -Ddocuments.write=true} writes the table of
- * values and the copies anew.
+ * What the chart holds of other files. {@code mvn test -Dtest=ChartFilesTest -Ddocuments.write=true} writes the table
+ * of values and the copies anew.
  */
 class ChartFilesTest {
 

@@ -22,8 +22,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A service follows its ConfigMap through the Kubernetes API. That which most tests share has a process of its own, and starts
- * without the ConfigMap.
+ * A service follows its ConfigMap through the Kubernetes API. That which most tests share has a process of its own, and
+ * starts without the ConfigMap.
  */
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("slow")

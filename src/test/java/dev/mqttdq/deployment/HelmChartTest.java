@@ -480,7 +480,9 @@ class HelmChartTest {
                         List.of(Map.of("namespaceSelector", Map.of("matchLabels", Map.of("team", "workers"))))));
     }
 
-    /** A Service {@code mqtt-dq-queues-listener} would give {@code MQTT_DQ_QUEUES_LISTENER_PORT=tcp://…} to every pod. */
+    /**
+     * A Service {@code mqtt-dq-queues-listener} would give {@code MQTT_DQ_QUEUES_LISTENER_PORT=tcp://…} to every pod.
+     */
     @Test
     void serviceVariablesDoNotCollideWithSettings() {
         assertThat(at(statefulSet(template()), "spec", "template", "spec", "enableServiceLinks"))

@@ -33,7 +33,10 @@ import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The API of a cluster with at most one of each kind in it. It may be away, refuse everybody, and come back under its address. */
+/**
+ * The API of a cluster with at most one of each kind in it. It may be away, refuse everybody, and come back under its
+ * address.
+ */
 final class KubernetesApi implements AutoCloseable {
 
     /** Held, since a logger that nobody holds forgets its level. */

@@ -310,7 +310,9 @@ class PackagesIT {
         }
     }
 
-    /** A copy-on-write view of this machine in a private mount namespace, with a systemctl that only records its calls. */
+    /**
+     * A copy-on-write view of this machine in a private mount namespace, with a systemctl that only records its calls.
+     */
     private void enterDisposableSystem() throws Exception {
         Programs.assumeInstalled(Programs.succeeds("unshare", "--mount", "true"), "unshare with root privileges");
         Files.copy(Path.of("target", "mqtt-dq.deb"), directory.resolve("mqtt-dq.deb"));

@@ -13,8 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The version in {@code pom.xml} is the only source. Helm, Kustomize and the manual cannot read it, so they hold copies, which
- * {@code -Ddocuments.write=true} updates.
+ * The version in {@code pom.xml} is the only source. Helm, Kustomize and the manual cannot read it, so they hold
+ * copies, which {@code -Ddocuments.write=true} updates.
  */
 class VersionTest {
 

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Peers that hang up at what a service hangs up at, as its documentation has it; with its profile that never happens. */
+/**
+ * Peers that hang up at what a service hangs up at, as its documentation has it; with its profile that never happens.
+ */
 class CloudsIT {
 
     private static final int KILOBYTE = 1024;

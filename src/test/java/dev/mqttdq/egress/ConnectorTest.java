@@ -275,7 +275,10 @@ class ConnectorTest {
         return pool.snapshots().get(0).cause();
     }
 
-    /** Begins an outage after the PUBREC of a QoS 2 message, with its PUBREL in transit. Only its own session can deliver it now. */
+    /**
+     * Begins an outage after the PUBREC of a QoS 2 message, with its PUBREL in transit. Only its own session can
+     * deliver it now.
+     */
     private ConnectorPool interruptBeforeRelease(BridgeSettingsBuilder settings, int bytes) {
         ConnectorPool pool = connect(settings.persistentSession(), queue);
         append(queue, 1, Qos.EXACTLY_ONCE, bytes);

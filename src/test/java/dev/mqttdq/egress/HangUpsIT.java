@@ -38,7 +38,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Remotes that end the connection at a message they do not want, as many cloud services do, and say nothing else about it. */
+/**
+ * Remotes that end the connection at a message they do not want, as many cloud services do, and say nothing else about
+ * it.
+ */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("slow")
 class HangUpsIT {

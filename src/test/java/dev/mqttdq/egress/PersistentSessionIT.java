@@ -81,7 +81,10 @@ class PersistentSessionIT {
         }
     }
 
-    /** HiveMQ reports success for every UNSUBSCRIBE, and closes the connection on a publish to a topic that starts with $. */
+    /**
+     * HiveMQ reports success for every UNSUBSCRIBE, and closes the connection on a publish to a topic that starts with
+     * $.
+     */
     @Test
     @Tag("slow")
     @Tag("ci")

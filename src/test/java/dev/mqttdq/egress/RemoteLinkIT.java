@@ -155,7 +155,9 @@ class RemoteLinkIT {
         }
     }
 
-    /** The broker may have dropped a QoS 0 message before it read the alias, which then still means the previous topic. */
+    /**
+     * The broker may have dropped a QoS 0 message before it read the alias, which then still means the previous topic.
+     */
     @Test
     void onlyAnAcknowledgedMessageEstablishesAnAlias() {
         peer.connack(properties -> properties.topicAliasMaximum(1));

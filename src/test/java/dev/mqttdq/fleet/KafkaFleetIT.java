@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** With the Kafka engine, the sites outlive every instance, and the traffic views work at an instance that is not the owner. */
+/**
+ * With the Kafka engine, the sites outlive every instance, and the traffic views work at an instance that is not the
+ * owner.
+ */
 @Tag("system")
 @RequiresPrograms("mosquitto")
 @Tag("kafka")

@@ -41,7 +41,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 import tools.jackson.databind.JsonNode;
 
-/** Three Kafka nodes and three instances under steady traffic. After every fault, nothing is lost and first arrivals are in order. */
+/**
+ * Three Kafka nodes and three instances under steady traffic. After every fault, nothing is lost and first arrivals are
+ * in order.
+ */
 @Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("kafka")

@@ -24,8 +24,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Opens a recording of each Kafka format. {@code -Dfixture.record=true} records a format whose file is missing, with the packaged jar
- * or with the commit in {@code -Drecord.release}. Release 423ecbbd wrote format 1, and 691928e9 format 3.
+ * Opens a recording of each Kafka format. {@code -Dfixture.record=true} records a format whose file is missing, with
+ * the packaged jar or with the commit in {@code -Drecord.release}. Release 423ecbbd wrote format 1, and 691928e9 format
+ * 3.
  */
 @Tag("system")
 @Tag("kafka")
@@ -191,7 +192,10 @@ class KafkaFormatIT {
         }
     }
 
-    /** The old value makes the queue move records, and the large ones are split and tagged, so the recording has every kind of entry. */
+    /**
+     * The old value makes the queue move records, and the large ones are split and tagged, so the recording has every
+     * kind of entry.
+     */
     private static void fillAndKill(Site site) {
         site.startAll();
         ServiceProcess service = site.any().process();

@@ -7,7 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.spi.ToolProvider;
 
-/** A Kafka login plugin that is on no class path. Like those of cloud providers, it loads classes while it authenticates. */
+/**
+ * A Kafka login plugin that is on no class path. Like those of cloud providers, it loads classes while it
+ * authenticates.
+ */
 final class LoginPlugin {
     static final String MODULE = "example.Module";
     static final String HANDLER = "example.Login";

@@ -145,7 +145,9 @@ final class Site implements AutoCloseable {
                 .forEach(ServiceProcess::awaitReady);
     }
 
-    /** Waits until so many units are subscribed and spread evenly over the running instances, as seen by each of them. */
+    /**
+     * Waits until so many units are subscribed and spread evenly over the running instances, as seen by each of them.
+     */
     void awaitBalanced(int units) {
         eventually(() -> running().forEach(viewer -> {
             List<JsonNode> bridges = viewer.bridges();

@@ -103,8 +103,8 @@ class BackPressureIT {
     }
 
     /**
-     * A broker that ignores the receive maximum. It sends all it has on each connection anew: on a slow machine so short a
-     * keep alive may end one that nothing holds up. Topics begin with the connection's number.
+     * A broker that ignores the receive maximum. It sends all it has on each connection anew: on a slow machine so
+     * short a keep alive may end one that nothing holds up. Topics begin with the connection's number.
      */
     private static ScriptedPeer flooding(int qos) {
         ScriptedPeer broker = ScriptedPeer.started();

@@ -17,7 +17,9 @@ class CommitIntervalIT {
 
     private static final int BURST = 120;
 
-    /** A stall lets the broker's queue overflow. The interval outlasts the test, so only early commits store anything. */
+    /**
+     * A stall lets the broker's queue overflow. The interval outlasts the test, so only early commits store anything.
+     */
     @Test
     void aSourceWithALowInFlightLimitIsNotStalledInTheFirstInterval() {
         MemoryQueue queue = new MemoryQueue();

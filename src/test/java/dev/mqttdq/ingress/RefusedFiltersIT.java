@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A broker refuses one of several filters. Each repeated SUBSCRIBE of the others would replay their retained commands. */
+/**
+ * A broker refuses one of several filters. Each repeated SUBSCRIBE of the others would replay their retained commands.
+ */
 class RefusedFiltersIT {
 
     private static final String DENIED = "denied/#";

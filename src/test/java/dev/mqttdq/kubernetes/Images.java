@@ -8,7 +8,10 @@ import tools.jackson.databind.json.JsonMapper;
 /** Substitutes for container images: an extracted jar as {@code /app}, and the Dockerfile's entry point. */
 final class Images {
 
-    /** The release that the upgrade test starts from, and its image tag: the last one with a substantially different chart. */
+    /**
+     * The release that the upgrade test starts from, and its image tag: the last one with a substantially different
+     * chart.
+     */
     static final String PREVIOUS = "a2d9aea";
 
     /** Cheap starts, and a small heap. */

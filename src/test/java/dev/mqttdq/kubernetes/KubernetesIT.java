@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Starting a pod is expensive, so each test is a long scenario. Mounted volumes stay stale unless a test refreshes them. */
+/**
+ * Starting a pod is expensive, so each test is a long scenario. Mounted volumes stay stale unless a test refreshes
+ * them.
+ */
 @Tag("system")
 @RequiresPrograms({
     "etcd",

@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.Objects;
 import tools.jackson.databind.JsonNode;
 
-/** The volumes of a pod, as directories. ConfigMaps and Secrets are updated only on request, like those of a slow kubelet. */
+/**
+ * The volumes of a pod, as directories. ConfigMaps and Secrets are updated only on request, like those of a slow
+ * kubelet.
+ */
 final class PodVolumes {
 
     private final ControlPlane api;

@@ -34,8 +34,9 @@ import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Runs the test methods of a class in a second JVM that has its own network, mount and PID namespaces, and passes them a shared
- * {@link Kubelet}. No traffic gets in or out, and no process or mount outlives that JVM. Logs are in {@link Shell#LOGS}.
+ * Runs the test methods of a class in a second JVM that has its own network, mount and PID namespaces, and passes them
+ * a shared {@link Kubelet}. No traffic gets in or out, and no process or mount outlives that JVM. Logs are in
+ * {@link Shell#LOGS}.
  */
 final class Sandbox implements BeforeAllCallback, AfterAllCallback, InvocationInterceptor, ParameterResolver {
 

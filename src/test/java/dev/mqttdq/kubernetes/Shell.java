@@ -12,7 +12,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 
-/** Commands and files inside the {@link Sandbox}. Commands get a clean environment, so they cannot find a real cluster. */
+/**
+ * Commands and files inside the {@link Sandbox}. Commands get a clean environment, so they cannot find a real cluster.
+ */
 final class Shell {
 
     static final Path PROJECT = Path.of("").toAbsolutePath();

@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Queues in memory, on one thread of their own. They know no window: what limits a client is up to the listener. A message that
- * a client rejected is not offered to it again.
+ * Queues in memory, on one thread of their own. They know no window: what limits a client is up to the listener. A
+ * message that a client rejected is not offered to it again.
  */
 final class FakeQueues implements QueueSubscriptions, AutoCloseable {
 

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Clients that break the protocol or take what they can get: they are ended, and a client that behaves does not notice. */
+/**
+ * Clients that break the protocol or take what they can get: they are ended, and a client that behaves does not notice.
+ */
 @Tag("slow")
 class HostileClientsIT {
 
@@ -36,7 +38,9 @@ class HostileClientsIT {
 
     private static final String CONNECT = "10 0e 00 04 4d 51 54 54 05 02 00 3c 00 00 01 78";
 
-    /** What half-open connections begin with; the last is a SUBSCRIBE of MQTT 5, and seems unfinished without a CONNECT. */
+    /**
+     * What half-open connections begin with; the last is a SUBSCRIBE of MQTT 5, and seems unfinished without a CONNECT.
+     */
     private static final List<String> BEGUN =
             List.of("", CONNECT.substring(0, 20), "82 0a 00 01 00 00 04 24 71 2f 61 01");
 

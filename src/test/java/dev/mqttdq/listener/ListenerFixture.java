@@ -22,8 +22,8 @@ import org.springframework.security.crypto.factory.PasswordEncoderFactories;
 import org.springframework.security.crypto.password.PasswordEncoder;
 
 /**
- * A listener over {@link FakeQueues}. Without other settings it lets anybody in, to every queue; {@code worker} and {@code other}
- * have the password {@code secret}.
+ * A listener over {@link FakeQueues}. Without other settings it lets anybody in, to every queue; {@code worker} and
+ * {@code other} have the password {@code secret}.
  */
 final class ListenerFixture implements TestBroker {
 

@@ -9,7 +9,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
 
-/** What is logged by this package or on the threads of a listener from now on, and nothing of what else runs in this process. */
+/**
+ * What is logged by this package or on the threads of a listener from now on, and nothing of what else runs in this
+ * process.
+ */
 final class ListenerLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
     private static final String PACKAGE = ListenerLog.class.getPackageName() + ".";

@@ -6,7 +6,9 @@ import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
 import org.slf4j.Marker;
 
-/** Drops the suppressed repetitions that are logged a minute late. Another test would capture them as its own output. */
+/**
+ * Drops the suppressed repetitions that are logged a minute late. Another test would capture them as its own output.
+ */
 public final class LateWarningFilter extends TurboFilter {
 
     @Override

@@ -28,7 +28,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the files of the guide to many sites unchanged. Properties supply only the addresses, passwords and node names. */
+/**
+ * Runs the files of the guide to many sites unchanged. Properties supply only the addresses, passwords and node names.
+ */
 @RequiresPrograms("mosquitto")
 class ManySitesIT {
 

@@ -29,7 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.ssl.pem.PemContent;
 
-/** Client keys from SSL bundles, and the expiry of certificates, against a mosquitto that requires a client certificate. */
+/**
+ * Client keys from SSL bundles, and the expiry of certificates, against a mosquitto that requires a client certificate.
+ */
 class SslBundleIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -54,7 +56,9 @@ class SslBundleIT {
         }
     }
 
-    /** The plain listener is the local broker, and the TLS listener is the remote, which logs the certificate's name. */
+    /**
+     * The plain listener is the local broker, and the TLS listener is the remote, which logs the certificate's name.
+     */
     private ServiceProcess.Builder service(String name, KeyPairFiles server, String more) {
         broker = Mosquitto.builder()
                 .tls(server)

@@ -47,8 +47,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Three instances: each queue is one, wherever its consumers are connected and whoever is asked about it. The listener of the second
- * speaks TLS, with a certificate that nobody has heard of; it alone has a process of its own, to be killed.
+ * Three instances: each queue is one, wherever its consumers are connected and whoever is asked about it. The listener
+ * of the second speaks TLS, with a certificate that nobody has heard of; it alone has a process of its own, to be
+ * killed.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @RequiresPrograms("mosquitto")

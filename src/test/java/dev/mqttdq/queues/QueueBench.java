@@ -24,8 +24,8 @@ import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Measures a message queue beside the same messages shared out by mosquitto itself, which keeps nothing on disk, in the same
- * run: publisher, broker, the service and all consumers share one machine. Prints a table in Markdown.
+ * Measures a message queue beside the same messages shared out by mosquitto itself, which keeps nothing on disk, in the
+ * same run: publisher, broker, the service and all consumers share one machine. Prints a table in Markdown.
  *
  * <p>Argument: messages for each figure (default: 20,000).
  */

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * SIGKILL at random moments while messages come in and go out: what the local broker acknowledged to the publisher reaches a
- * consumer. The system property {@code crash.kills} says how often (2).
+ * SIGKILL at random moments while messages come in and go out: what the local broker acknowledged to the publisher
+ * reaches a consumer. The system property {@code crash.kills} says how often (2).
  */
 @Tag("slow")
 @Tag("ci")

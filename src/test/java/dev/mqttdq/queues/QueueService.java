@@ -110,7 +110,10 @@ public final class QueueService implements AutoCloseable {
         return new QueueClient(context.getBean(QueueSubscriptions.class), "$queue/" + what);
     }
 
-    /** Changes the file and waits until it is in force, or refused. Unchanged: the service has seen the change by itself. */
+    /**
+     * Changes the file and waits until it is in force, or refused. Unchanged: the service has seen the change by
+     * itself.
+     */
     Reload reconfigure(String hocon) {
         WholeFile.write(config, hocon);
         return context.getBean(ConfigurationService.class).reload().join();

@@ -15,11 +15,11 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Gives tests a running {@link QueueNode} and its local broker, the same to all tests of a JVM: each has queues and topics with
- * names of its own.
+ * Gives tests a running {@link QueueNode} and its local broker, the same to all tests of a JVM: each has queues and
+ * topics with names of its own.
  *
- * <p>There is a queue {@code known}, and missing ones are made for subscriptions that name a filter. The client {@code strict}
- * may not have {@code secret/#}, and {@code stranger} nothing at all.
+ * <p>There is a queue {@code known}, and missing ones are made for subscriptions that name a filter. The client
+ * {@code strict} may not have {@code secret/#}, and {@code stranger} nothing at all.
  */
 final class RunningQueues implements ParameterResolver, BeforeAllCallback {
 

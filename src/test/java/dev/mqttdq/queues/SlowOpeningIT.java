@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A queue whose messages take long to open: here a pipe in the place of a file, which opens when something writes to it. */
+/**
+ * A queue whose messages take long to open: here a pipe in the place of a file, which opens when something writes to
+ * it.
+ */
 @Tag("slow")
 @Tag("ci")
 class SlowOpeningIT {

@@ -11,10 +11,16 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 
-/** How the remote broker passes batches and receipts on. While it is unreliable, it loses, repeats and reorders those that it has acknowledged. */
+/**
+ * How the remote broker passes batches and receipts on. While it is unreliable, it loses, repeats and reorders those
+ * that it has acknowledged.
+ */
 final class BatchRelay {
 
-    /** A receiver remembers 16 ranges of a stream, so it cannot recognize a batch behind more gaps. Other faults add a few. */
+    /**
+     * A receiver remembers 16 ranges of a stream, so it cannot recognize a batch behind more gaps. Other faults add a
+     * few.
+     */
     private static final int MAX_GAPS_BEFORE_REPEAT = 12;
 
     private final ModelBroker broker;

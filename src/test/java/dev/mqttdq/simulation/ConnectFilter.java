@@ -4,7 +4,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** A load balancer or an old broker in front of the model broker. It decides on each connection by the version in its CONNECT. */
+/**
+ * A load balancer or an old broker in front of the model broker. It decides on each connection by the version in its
+ * CONNECT.
+ */
 public final class ConnectFilter implements Link.Server {
 
     public enum Response {

@@ -6,8 +6,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the counters of one route, in one process, with what it did. A settlement must count from its checkpoint on. Each unit has
- * counters of its own: a route gets a new one when it is renamed or added again.
+ * Compares the counters of one route, in one process, with what it did. A settlement must count from its checkpoint on.
+ * Each unit has counters of its own: a route gets a new one when it is renamed or added again.
  */
 final class Counters {
 

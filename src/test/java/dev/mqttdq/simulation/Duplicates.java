@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Demands a cause for each duplicate. A message may be stored once for each time that the source sent it, and each stored copy may be
- * delivered once. A copy is delivered again only on another connection before it is settled, or after a fault undid its settlement.
+ * Demands a cause for each duplicate. A message may be stored once for each time that the source sent it, and each
+ * stored copy may be delivered once. A copy is delivered again only on another connection before it is settled, or
+ * after a fault undid its settlement.
  */
 final class Duplicates {
 

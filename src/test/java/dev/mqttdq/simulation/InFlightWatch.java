@@ -5,7 +5,9 @@ import dev.mqttdq.egress.send.Delivery;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.messaging.support.ChannelInterceptor;
 
-/** Sees when a bridge puts a message in flight. The broker's limits may keep it waiting at the connection after that. */
+/**
+ * Sees when a bridge puts a message in flight. The broker's limits may keep it waiting at the connection after that.
+ */
 record InFlightWatch(Ledger ledger) implements ChannelInterceptor {
 
     @Override

@@ -49,7 +49,10 @@ final class LastingFaultPairs {
             return scenario.bridge(BRIDGE);
         }
 
-        /** Without progress, the search takes six connections, of up to two tokens each. A retry waits for up to a minute. */
+        /**
+         * Without progress, the search takes six connections, of up to two tokens each. A retry waits for up to a
+         * minute.
+         */
         @Override
         public Duration extraTime() {
             return bridge().hangUpTimeout().plusMinutes(3);

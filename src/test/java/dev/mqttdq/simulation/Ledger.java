@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The delivery guarantees as code. It sees each message at the source, in the store and at the destination. A fault excuses only the
- * messages that it touches.
+ * The delivery guarantees as code. It sees each message at the source, in the store and at the destination. A fault
+ * excuses only the messages that it touches.
  */
 final class Ledger {
 
@@ -73,7 +73,10 @@ final class Ledger {
 
     private final Map<String, Long> runningSince = new HashMap<>();
 
-    /** By host: what killed processes have settled without an fsync. A power failure undoes it until a later one has caught up. */
+    /**
+     * By host: what killed processes have settled without an fsync. A power failure undoes it until a later one has
+     * caught up.
+     */
     private final Map<String, List<Message>> unsyncedAtKill = new HashMap<>();
 
     private final Map<String, Receptions> receptions = new HashMap<>();
@@ -320,7 +323,10 @@ final class Ledger {
         }
     }
 
-    /** A message that the limit has evicted stays in the log until its dead letter is stored, so a restart brings it back. */
+    /**
+     * A message that the limit has evicted stays in the log until its dead letter is stored, so a restart brings it
+     * back.
+     */
     void queueOpened() {
         messages.stream()
                 .filter(message -> message.overLimit && message.isPending() && ordering.isOvertaken(message))
@@ -344,7 +350,10 @@ final class Ledger {
         replayed.add(message.topic);
     }
 
-    /** The messages that a replay of this period, which ends now, must send to be complete, unless they have an exemption. */
+    /**
+     * The messages that a replay of this period, which ends now, must send to be complete, unless they have an
+     * exemption.
+     */
     Map<Message, Optional<String>> replayable(String route, Duration period) {
         long now = scheduler.nanoTime();
         Map<Message, Optional<String>> exemptions = new LinkedHashMap<>();
@@ -518,14 +527,20 @@ final class Ledger {
         }
     }
 
-    /** The queue runs again after it lost its lease. It could not settle what its consumers have acknowledged since then. */
+    /**
+     * The queue runs again after it lost its lease. It could not settle what its consumers have acknowledged since
+     * then.
+     */
     void queueTakenBack() {
         messages.stream()
                 .filter(message -> message.route.equals(Scenario.QUEUE))
                 .forEach(duplicates::abandonDeliveries);
     }
 
-    /** These settlements may never be durable. A sender then repeats its batch, but that is no cause for a duplicate behind the receiver. */
+    /**
+     * These settlements may never be durable. A sender then repeats its batch, but that is no cause for a duplicate
+     * behind the receiver.
+     */
     void settlementsUnrecorded(String host, List<Message> unrecorded) {
         for (Message message : unrecorded) {
             if (isDeliveredBy(host, message)) {
@@ -573,7 +588,9 @@ final class Ledger {
         message.deliveries++;
     }
 
-    /** The disk begins to fail or hang, or the log is fenced, so what was settled just before may never become durable. */
+    /**
+     * The disk begins to fail or hang, or the log is fenced, so what was settled just before may never become durable.
+     */
     void writesFail(String host) {
         settlementsUnrecorded(host, recentlySettled(host, this::timeToSync));
     }
@@ -587,7 +604,9 @@ final class Ledger {
         }
     }
 
-    /** Returns the host's entry in {@link #unsyncedAtKill}, which is empty if this process had the time for an fsync. */
+    /**
+     * Returns the host's entry in {@link #unsyncedAtKill}, which is empty if this process had the time for an fsync.
+     */
     private List<Message> processEnded(String host) {
         deadLettersUndone(host);
         List<Message> unsynced = unsyncedAtKill.computeIfAbsent(host, any -> new ArrayList<>());

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The network path between the service and one broker. It delays bytes, resets connections, refuses them or swallows them. */
+/**
+ * The network path between the service and one broker. It delays bytes, resets connections, refuses them or swallows
+ * them.
+ */
 final class Link {
 
     /** One end of a connection. */

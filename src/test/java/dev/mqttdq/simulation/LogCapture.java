@@ -15,8 +15,8 @@ import org.slf4j.helpers.MessageFormatter;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Moves the log lines of the simulation's thread into its trace, and fails the run on an unexpected exception that a loop or a store step
- * caught.
+ * Moves the log lines of the simulation's thread into its trace, and fails the run on an unexpected exception that a
+ * loop or a store step caught.
  */
 final class LogCapture extends TurboFilter implements AutoCloseable {
 

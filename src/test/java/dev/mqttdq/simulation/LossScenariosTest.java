@@ -140,7 +140,9 @@ class LossScenariosTest {
         assertThat(site.trace.logLines() - before).as("%s", site.trace).isBetween(3, MAX_LINES_IN_AN_HOUR);
     }
 
-    /** Both sessions receive the values of the overlap. The older ones were replaced, and so arrive for the first time. */
+    /**
+     * Both sessions receive the values of the overlap. The older ones were replaced, and so arrive for the first time.
+     */
     @Test
     void aChangedClientIdRepeatsTheOverlapAndEndsWithTheLatestValue() {
         String inbound = """

@@ -76,7 +76,10 @@ final class Message {
     /** How often its route has settled it. */
     int settlements;
 
-    /** A sender with receipts has settled one copy twice. If it dropped that first, the receiver confirms it as a duplicate. */
+    /**
+     * A sender with receipts has settled one copy twice. If it dropped that first, the receiver confirms it as a
+     * duplicate.
+     */
     boolean dropUndone;
 
     /** Its bridge has stored a copy for a replay. */
@@ -101,7 +104,10 @@ final class Message {
     /** The receiver has it or, without receipts, the broker has accepted its batch. */
     boolean handedOver;
 
-    /** When it began to wait for its current link. On a batched link, the sender and the receiver each need time to notice an outage. */
+    /**
+     * When it began to wait for its current link. On a batched link, the sender and the receiver each need time to
+     * notice an outage.
+     */
     long waitingSince;
 
     /** What a batch carries; empty for a receipt, and null for an application message. */

@@ -21,7 +21,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes one route's messages to the listener, and resends the unacknowledged ones. The guarantees begin with its PUBACK. */
+/**
+ * Publishes one route's messages to the listener, and resends the unacknowledged ones. The guarantees begin with its
+ * PUBACK.
+ */
 final class ModelDevice implements Link.Server {
 
     private static final int KEEP_ALIVE_SECONDS = 20;

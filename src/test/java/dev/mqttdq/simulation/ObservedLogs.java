@@ -22,7 +22,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Reports each append and settlement of one process to the {@link Ledger}. Like Kafka, it fences a log whose lease is lost. */
+/**
+ * Reports each append and settlement of one process to the {@link Ledger}. Like Kafka, it fences a log whose lease is
+ * lost.
+ */
 final class ObservedLogs implements LogStore {
 
     private static final Set<String> FENCED = Set.of("append", "checkpoint", "read");

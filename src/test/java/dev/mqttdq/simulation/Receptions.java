@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Demands that one receiver of batches stores each of a sender's copies once. It may store one again only if it restarts
- * before it has saved the position, and either its disk has kept it from saving, or the number of its partitions changes.
+ * Demands that one receiver of batches stores each of a sender's copies once. It may store one again only if it
+ * restarts before it has saved the position, and either its disk has kept it from saving, or the number of its
+ * partitions changes.
  */
 final class Receptions {
 

@@ -7,8 +7,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of some topics through the service, which is a bridge or a message queue, and the exceptions from the guarantees that its
- * settings choose.
+ * The way of some topics through the service, which is a bridge or a message queue, and the exceptions from the
+ * guarantees that its settings choose.
  *
  * @param keepsLatest whether a newer message replaces a queued one
  * @param maxAge zero for no limit

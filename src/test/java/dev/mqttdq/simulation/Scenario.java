@@ -18,7 +18,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A random configuration that the service's own validation accepts. Each setting keeps its default half of the time. */
+/**
+ * A random configuration that the service's own validation accepts. Each setting keeps its default half of the time.
+ */
 final class Scenario {
 
     static final int LOCAL_PORT = 1;
@@ -228,7 +230,10 @@ final class Scenario {
         }
     }
 
-    /** A second sender has a host of its own. It starts with the settings of the first, because few random ones are valid. */
+    /**
+     * A second sender has a host of its own. It starts with the settings of the first, because few random ones are
+     * valid.
+     */
     private void addBatchedLinks() {
         if (receivers.containsKey("up2")) {
             separate.add("up2");
@@ -314,7 +319,10 @@ final class Scenario {
         }
     }
 
-    /** Chooses other valid settings for one route. Removed and disabled bridges would escape validation, so nothing changes meanwhile. */
+    /**
+     * Chooses other valid settings for one route. Removed and disabled bridges would escape validation, so nothing
+     * changes meanwhile.
+     */
     void chooseAgain(String route) {
         if (!removed.isEmpty() || !disabled.isEmpty()) {
             return;

@@ -75,7 +75,10 @@ final class Scheduler {
         failure = failure == null ? cause : failure;
     }
 
-    /** Returns whether the condition became true within the limit. A task that blocks in production calls this recursively. */
+    /**
+     * Returns whether the condition became true within the limit. A task that blocks in production calls this
+     * recursively.
+     */
     boolean runUntil(BooleanSupplier condition, Duration limit) {
         long deadline = now + limit.toNanos();
         SimulatedLoop caller = current;

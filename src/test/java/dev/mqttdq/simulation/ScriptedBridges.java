@@ -97,7 +97,9 @@ final class ScriptedBridges {
         return bridges;
     }
 
-    /** Deletes the first message of a partition if it has this topic. An operator's request would block the only thread. */
+    /**
+     * Deletes the first message of a partition if it has this topic. An operator's request would block the only thread.
+     */
     static void deleteIfFirst(BridgeAssembly bridges, String bridge, String topic) {
         Object waiting = bridges.operations().kept(bridge).waiting();
         for (Object each : (List<?>) new DirectFieldAccessor(waiting).getPropertyValue("partitions")) {

@@ -208,7 +208,9 @@ final class ScriptedSite implements AutoCloseable {
         }
     }
 
-    /** The next process gets the files as they are now. This one is then stopped only to release its locks and flows. */
+    /**
+     * The next process gets the files as they are now. This one is then stopped only to release its locks and flows.
+     */
     void crash() throws IOException {
         Path files = data();
         crashes++;

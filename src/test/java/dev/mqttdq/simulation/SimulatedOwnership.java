@@ -11,7 +11,10 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One lease for all bridges and queues of a process, as a slot of the Kafka engine. The process learns of a loss only later. */
+/**
+ * One lease for all bridges and queues of a process, as a slot of the Kafka engine. The process learns of a loss only
+ * later.
+ */
 final class SimulatedOwnership implements Ownership {
 
     /** For packets in transit, and for a connection attempt whose lease was confirmed just before the loss. */

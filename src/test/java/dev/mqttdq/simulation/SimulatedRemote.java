@@ -17,8 +17,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 
 /**
- * One model broker behind a link, in virtual time, for tests that script an exact sequence of events. A random search rarely finds
- * those that need three or four faults in the right order.
+ * One model broker behind a link, in virtual time, for tests that script an exact sequence of events. A random search
+ * rarely finds those that need three or four faults in the right order.
  */
 public final class SimulatedRemote implements AutoCloseable {
 

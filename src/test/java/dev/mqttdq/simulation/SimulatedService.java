@@ -46,7 +46,10 @@ import org.springframework.integration.dsl.context.IntegrationFlowContext.Integr
 import org.springframework.integration.endpoint.MessageProducerSupport;
 import org.springframework.messaging.support.InterceptableChannel;
 
-/** One process of the service, from its start to its end: the production managers, store and MQTT client on simulated resources. */
+/**
+ * One process of the service, from its start to its end: the production managers, store and MQTT client on simulated
+ * resources.
+ */
 final class SimulatedService implements ActiveConfiguration {
 
     private record LeasedEngine(Engine disk, LogStore logs, Catalog catalog, Ownership ownership) implements Engine {

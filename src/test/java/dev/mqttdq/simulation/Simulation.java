@@ -15,8 +15,8 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
 /**
- * One run, determined by its seed: the settings, the traffic, the faults and the order of tasks. Faults happen for some minutes of
- * virtual time. Then everything heals, and the backlog has to drain. The {@link Liveness} phase follows.
+ * One run, determined by its seed: the settings, the traffic, the faults and the order of tasks. Faults happen for some
+ * minutes of virtual time. Then everything heals, and the backlog has to drain. The {@link Liveness} phase follows.
  */
 final class Simulation {
 

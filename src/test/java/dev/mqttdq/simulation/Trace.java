@@ -24,7 +24,9 @@ final class Trace {
         append(events, MAX_EVENTS, event);
     }
 
-    /** A fault or an operator action. These are also listed separately, because they are easily lost among the packets. */
+    /**
+     * A fault or an operator action. These are also listed separately, because they are easily lost among the packets.
+     */
     void fault(String event) {
         add("*** " + event);
         append(faults, MAX_FAULTS, event);

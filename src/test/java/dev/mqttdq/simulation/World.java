@@ -17,7 +17,9 @@ final class World {
     final Scenario scenario;
     final Ledger ledger;
     final Sizes sizes;
-    /** Chooses the lasting faults. It is separate, so that a change to the product leaves the choice of a seed alone. */
+    /**
+     * Chooses the lasting faults. It is separate, so that a change to the product leaves the choice of a seed alone.
+     */
     final Random lastingChoice;
 
     final ModelBroker local;

@@ -9,8 +9,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A process that appends and publishes until it is killed, and says on standard output what it was told: {@code S n} message
- * n is stored, {@code P n} message n was settled, {@code R k} so many settlements are recorded.
+ * A process that appends and publishes until it is killed, and says on standard output what it was told: {@code S n}
+ * message n is stored, {@code P n} message n was settled, {@code R k} so many settlements are recorded.
  */
 public final class CrashChild {
 

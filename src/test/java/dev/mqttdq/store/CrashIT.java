@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills a process that appends and publishes, again and again on one directory, and holds what is found against what the
- * process was told. The system property {@code store.crash.rounds} says how often.
+ * Kills a process that appends and publishes, again and again on one directory, and holds what is found against what
+ * the process was told. The system property {@code store.crash.rounds} says how often.
  */
 @Tag("slow")
 @Tag("ci")

@@ -10,9 +10,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A process that feeds a last-value queue and acknowledges at random until it is killed, and says on standard output what it
- * was told: {@code S n k} message n of key k is stored (key 0 for none), {@code P n} message n was settled, {@code R c} so
- * many settlements are recorded.
+ * A process that feeds a last-value queue and acknowledges at random until it is killed, and says on standard output
+ * what it was told: {@code S n k} message n of key k is stored (key 0 for none), {@code P n} message n was settled,
+ * {@code R c} so many settlements are recorded.
  */
 final class QueueCrashChild {
 

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills a process that feeds a last-value queue and acknowledges in no order, again and again on one directory. The system
- * property {@code store.crash.rounds} says how often.
+ * Kills a process that feeds a last-value queue and acknowledges in no order, again and again on one directory. The
+ * system property {@code store.crash.rounds} says how often.
  */
 @Tag("slow")
 @Tag("ci")
@@ -54,7 +54,9 @@ class QueueCrashIT {
             }
         }
 
-        /** What must be there: messages without a key, and of each key the newest, as far as they were not published. */
+        /**
+         * What must be there: messages without a key, and of each key the newest, as far as they were not published.
+         */
         Map<Long, Integer> owed() {
             Map<Integer, Long> newest = new HashMap<>();
             Map<Long, Integer> owed = new TreeMap<>();
@@ -101,7 +103,9 @@ class QueueCrashIT {
         }
     }
 
-    /** What is owed and not there; a newer message of its key, of whose storing the child did not get to tell, will do. */
+    /**
+     * What is owed and not there; a newer message of its key, of whose storing the child did not get to tell, will do.
+     */
     private static Map<Long, Integer> missing(Account account, Map<Long, Integer> found) {
         Map<Integer, Long> newest = new HashMap<>();
         found.forEach((number, key) -> newest.put(key, number));

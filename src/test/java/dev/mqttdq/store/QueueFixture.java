@@ -138,8 +138,8 @@ public final class QueueFixture implements AutoCloseable {
     }
 
     /**
-     * Does something while the partition stands still, so that none of its files change. What is asked of it meanwhile, it
-     * hears all at once, before it stores, drops or records anything.
+     * Does something while the partition stands still, so that none of its files change. What is asked of it meanwhile,
+     * it hears all at once, before it stores, drops or records anything.
      */
     public void whileItStandsStill(Runnable action) {
         CompletableFuture<Void> still = new CompletableFuture<>();

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 /**
  * Measures a partition beside a plain file that does the same: write and force. Prints a table in Markdown.
  *
- * <p>Arguments: a directory on the disk to measure (default: the temporary directory), seconds for each figure (default: 6), messages of the
- * large partition (default: 1,000,000; 0 leaves its figures out).
+ * <p>Arguments: a directory on the disk to measure (default: the temporary directory), seconds for each figure
+ * (default: 6), messages of the large partition (default: 1,000,000; 0 leaves its figures out).
  */
 final class StoreBench {
 

@@ -80,8 +80,8 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Issues a certificate for these host names and IP addresses; the first is also its file name and subject. The key is of a type that is
-     * fast to generate.
+     * Issues a certificate for these host names and IP addresses; the first is also its file name and subject. The key
+     * is of a type that is fast to generate.
      */
     public KeyPairFiles issue(String... names) {
         return issue(KeyFormat.EC, names);

@@ -18,7 +18,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A TCP proxy that emulates a slow link: one byte rate and buffer per direction, shared by all connections, and a fixed delay. */
+/**
+ * A TCP proxy that emulates a slow link: one byte rate and buffer per direction, shared by all connections, and a fixed
+ * delay.
+ */
 public final class EmulatedLink implements AutoCloseable {
 
     private static final int SOCKET_BUFFER = 32 << 10;

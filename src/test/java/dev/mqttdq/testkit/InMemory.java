@@ -7,7 +7,10 @@ import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDirFactory;
 
-/** Temporary directories in memory if the system has such a file system, for tests that simulate the disk or rewrite many files. */
+/**
+ * Temporary directories in memory if the system has such a file system, for tests that simulate the disk or rewrite
+ * many files.
+ */
 public final class InMemory implements TempDirFactory {
 
     private static final Path MEMORY = Path.of("/dev/shm");

@@ -7,7 +7,9 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Extracts Javadoc from the sources for generated documents. Each result is one line, and empty if there is no comment. */
+/**
+ * Extracts Javadoc from the sources for generated documents. Each result is one line, and empty if there is no comment.
+ */
 public final class Javadoc {
 
     private static final Path SOURCES = Path.of("src/main/java");

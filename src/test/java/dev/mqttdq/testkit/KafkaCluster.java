@@ -31,7 +31,10 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
-/** Real Kafka nodes as child JVMs, from Maven artifacts. Failure detection keeps Kafka's defaults. Logs go to target/service-logs. */
+/**
+ * Real Kafka nodes as child JVMs, from Maven artifacts. Failure detection keeps Kafka's defaults. Logs go to
+ * target/service-logs.
+ */
 public final class KafkaCluster implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final String OLDEST_VERSION = "3.9.1";
@@ -145,7 +148,9 @@ public final class KafkaCluster implements AutoCloseable {
         return new KafkaCluster("127.0.0.1", size, settings);
     }
 
-    /** One node for all tests, which use distinct engine names. Some names are subject to {@link ManagedKafkaPolicy}. */
+    /**
+     * One node for all tests, which use distinct engine names. Some names are subject to {@link ManagedKafkaPolicy}.
+     */
     public static synchronized KafkaCluster shared() {
         if (shared == null) {
             String policy = ManagedKafkaPolicy.class.getName();
@@ -166,7 +171,10 @@ public final class KafkaCluster implements AutoCloseable {
         return sharedOldest;
     }
 
-    /** With {@code -Dkafka.share=true}, all test JVMs of one Maven process use the node, and it lives as long as that process. */
+    /**
+     * With {@code -Dkafka.share=true}, all test JVMs of one Maven process use the node, and it lives as long as that
+     * process.
+     */
     private static KafkaCluster shared(String name, String classPath, List<String> settings) {
         ProcessHandle owner = Boolean.getBoolean("kafka.share") ? maven() : ProcessHandle.current();
         Path address = Path.of("target", "shared-nodes", name + "-" + owner.pid());

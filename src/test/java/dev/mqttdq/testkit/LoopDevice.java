@@ -15,7 +15,10 @@ public final class LoopDevice implements AutoCloseable {
     private static final int SECTOR_BYTES = 512;
     private static final int SECTORS_WRITTEN_FIELD = 6;
 
-    /** EXT4_IOC_SHUTDOWN without flushing the log. It refuses any directory but the root of a loop device, whose major number is 7. */
+    /**
+     * EXT4_IOC_SHUTDOWN without flushing the log. It refuses any directory but the root of a loop device, whose major
+     * number is 7.
+     */
     private static final String SHUT_DOWN = """
             import fcntl, os, struct, sys
             root = os.open(sys.argv[1], os.O_RDONLY)

@@ -30,8 +30,8 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory partition that implements the contract of {@link PartitionQueue} on its callers' threads. It records how each message was
- * settled, and can stall writes and reads. Offsets start at 0. Thread-safe.
+ * An in-memory partition that implements the contract of {@link PartitionQueue} on its callers' threads. It records how
+ * each message was settled, and can stall writes and reads. Offsets start at 0. Thread-safe.
  */
 public final class MemoryQueue implements PartitionQueue {
 

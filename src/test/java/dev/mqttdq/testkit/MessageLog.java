@@ -77,7 +77,9 @@ public final class MessageLog {
         return missing;
     }
 
-    /** For each topic whose first arrivals do not increase: the first number that came too late. Empty: all in order. */
+    /**
+     * For each topic whose first arrivals do not increase: the first number that came too late. Empty: all in order.
+     */
     public synchronized Map<String, Long> outOfOrder() {
         Map<String, Long> late = new LinkedHashMap<>();
         seen.forEach((topic, numbers) -> {

@@ -13,8 +13,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the installed {@code mosquitto} as a process. Its store lives as long as this object, so persisted data survives {@link #stop},
- * {@link #kill} and {@link #start}. If mosquitto is not installed, the test is skipped.
+ * Runs the installed {@code mosquitto} as a process. Its store lives as long as this object, so persisted data survives
+ * {@link #stop}, {@link #kill} and {@link #start}. If mosquitto is not installed, the test is skipped.
  *
  * <p>{@code persistence} is written every second and on a stop; {@link #kill} may lose later changes, as in production.
  */
@@ -173,8 +173,8 @@ public final class Mosquitto implements TestBroker {
     }
 
     /**
-     * Waits up to a minute until clients whose ID contains this text have acknowledged this many QoS 1 and 2 messages, which are then never
-     * redelivered.
+     * Waits up to a minute until clients whose ID contains this text have acknowledged this many QoS 1 and 2 messages,
+     * which are then never redelivered.
      */
     public void awaitAcknowledged(String partOfClientId, int count) {
         await(count + " acknowledged by " + partOfClientId)

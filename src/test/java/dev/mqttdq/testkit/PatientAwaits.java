@@ -7,8 +7,9 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Raises Awaitility's timeout to a minute, for busy machines. Polling starts fast, because most conditions hold at once, and then backs
- * off, because each poll of a service takes processor time from it. JUnit detects this extension automatically.
+ * Raises Awaitility's timeout to a minute, for busy machines. Polling starts fast, because most conditions hold at
+ * once, and then backs off, because each poll of a service takes processor time from it. JUnit detects this extension
+ * automatically.
  */
 public final class PatientAwaits implements BeforeAllCallback {
 

@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Allocates free TCP ports on the loopback interface. They are below the ephemeral range, so that no client connection takes one before it
- * is used or while a test's server is down. For the same reason, a port is reused only after all others, and each process has its own
- * range, which it claims by binding the range's marker port.
+ * Allocates free TCP ports on the loopback interface. They are below the ephemeral range, so that no client connection
+ * takes one before it is used or while a test's server is down. For the same reason, a port is reused only after all
+ * others, and each process has its own range, which it claims by binding the range's marker port.
  */
 public final class Ports {
 
@@ -53,8 +53,8 @@ public final class Ports {
     }
 
     /**
-     * Waits until a server can listen on this port again. A closed socket lives on until its selector has run, or until a child
-     * process that another test was starting has closed its inherited copy.
+     * Waits until a server can listen on this port again. A closed socket lives on until its selector has run, or until
+     * a child process that another test was starting has closed its inherited copy.
      */
     public static void awaitFree(int port) {
         if (!isFree(port)) {

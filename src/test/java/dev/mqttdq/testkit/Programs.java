@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Finds the optional programs that tests use. A missing program skips the test by default. With {@code -Dprograms=required}
- * it fails the test, so that CI skips nothing unnoticed. {@code -Dprograms=hidden} hides all programs to check the skip paths.
+ * Finds the optional programs that tests use. A missing program skips the test by default. With
+ * {@code -Dprograms=required} it fails the test, so that CI skips nothing unnoticed. {@code -Dprograms=hidden} hides
+ * all programs to check the skip paths.
  */
 public final class Programs {
 
@@ -33,7 +34,10 @@ public final class Programs {
                 .findFirst();
     }
 
-    /** JUnit runs teardown methods after an aborted setup method, so classes with a teardown use {@link RequiresPrograms}. */
+    /**
+     * JUnit runs teardown methods after an aborted setup method, so classes with a teardown use
+     * {@link RequiresPrograms}.
+     */
     public static Path require(String program) {
         Optional<Path> found = find(program);
         assumeInstalled(found.isPresent(), program);

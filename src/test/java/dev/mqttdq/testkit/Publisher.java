@@ -27,9 +27,9 @@ import org.eclipse.paho.mqttv5.common.MqttMessage;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 
 /**
- * An MQTT 5 client that publishes numbered messages without waiting for each, and knows which of them the broker acknowledged. Numbers
- * count from 0 per topic and begin the payload: {@code "17 ......"}. It does not reconnect automatically; {@link #reconnect} does, and
- * continues the numbering. Not thread-safe.
+ * An MQTT 5 client that publishes numbered messages without waiting for each, and knows which of them the broker
+ * acknowledged. Numbers count from 0 per topic and begin the payload: {@code "17 ......"}. It does not reconnect
+ * automatically; {@link #reconnect} does, and continues the numbering. Not thread-safe.
  */
 public final class Publisher implements AutoCloseable {
 
@@ -119,7 +119,9 @@ public final class Publisher implements AutoCloseable {
         publish(topic, payload, -1, qos, retain, properties);
     }
 
-    /** Publishes this many messages to each topic, round-robin, and waits until the broker has acknowledged all of them. */
+    /**
+     * Publishes this many messages to each topic, round-robin, and waits until the broker has acknowledged all of them.
+     */
     public static void publishAll(TestBroker broker, int count, int qos, String... topics) {
         try (Publisher publisher = to(broker)) {
             publisher.publishEach(count, qos, topics);

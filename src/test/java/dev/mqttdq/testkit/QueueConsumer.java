@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Debian's {@code mosquitto_sub} as a process that consumes a message queue. It acknowledges what it reads from its socket,
- * before it prints it.
+ * Debian's {@code mosquitto_sub} as a process that consumes a message queue. It acknowledges what it reads from its
+ * socket, before it prints it.
  */
 public final class QueueConsumer implements AutoCloseable {
 

@@ -8,7 +8,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A real proxy server with the credentials {@code user} and {@code secret}. If it is not installed, the test is skipped. */
+/**
+ * A real proxy server with the credentials {@code user} and {@code secret}. If it is not installed, the test is
+ * skipped.
+ */
 public final class RealProxy implements AutoCloseable {
 
     private static final String PASSWORD = "secret";

@@ -5,7 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Earlier releases, built from the Git history on first use. {@code -Dreleases.dir} keeps the builds outside {@code target}. */
+/**
+ * Earlier releases, built from the Git history on first use. {@code -Dreleases.dir} keeps the builds outside
+ * {@code target}.
+ */
 public final class Releases {
 
     /** The commits of versions 0.1.0 to 0.7.0. */

@@ -38,7 +38,10 @@ import java.util.stream.IntStream;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.integration.channel.DirectChannel;
 
-/** The remote half of a bridge: partitions on disk, and the connectors that send their messages. The test appends the messages itself. */
+/**
+ * The remote half of a bridge: partitions on disk, and the connectors that send their messages. The test appends the
+ * messages itself.
+ */
 public final class RemoteSide implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A real reverse proxy in front of a broker: one process, on the loopback interface. If it is not installed, the test is skipped. */
+/**
+ * A real reverse proxy in front of a broker: one process, on the loopback interface. If it is not installed, the test
+ * is skipped.
+ */
 public final class ReverseProxy implements AutoCloseable {
 
     private final int port;

@@ -97,7 +97,10 @@ public final class ScriptedPeer implements AutoCloseable {
         return this;
     }
 
-    /** Queues a reaction to the next packet of this type. Queued reactions apply in order, and take precedence over {@link #on}. */
+    /**
+     * Queues a reaction to the next packet of this type. Queued reactions apply in order, and take precedence over
+     * {@link #on}.
+     */
     public synchronized ScriptedPeer once(MqttMessageType type, Reaction reaction) {
         oneShot.computeIfAbsent(type, any -> new ArrayDeque<>()).add(reaction);
         return this;

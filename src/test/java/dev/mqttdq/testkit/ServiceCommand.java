@@ -21,8 +21,9 @@ import org.springframework.util.FileSystemUtils;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The arguments of {@code java} that start the service. As in the packages and the container image, a jar is extracted and gets a
- * class-data archive, which cuts the processor time of a start to a third. With {@code -Dservice.jar}, jars run as they are.
+ * The arguments of {@code java} that start the service. As in the packages and the container image, a jar is extracted
+ * and gets a class-data archive, which cuts the processor time of a start to a third. With {@code -Dservice.jar}, jars
+ * run as they are.
  */
 final class ServiceCommand {
 

@@ -313,8 +313,8 @@ public final class ServiceProcess implements AutoCloseable {
         }
 
         /**
-         * Runs in the JVM of the test, which takes a fraction of the time: for a service that nobody kills or freezes, and whose
-         * environment, options and log do not matter.
+         * Runs in the JVM of the test, which takes a fraction of the time: for a service that nobody kills or freezes,
+         * and whose environment, options and log do not matter.
          */
         public Builder inside() {
             inside = true;

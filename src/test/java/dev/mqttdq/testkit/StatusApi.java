@@ -60,8 +60,8 @@ public final class StatusApi {
     }
 
     /**
-     * Publishes other messages until a poison message is dead-lettered. That requires an acknowledgement after its first failure, and
-     * messages published earlier may all overtake it from other partitions.
+     * Publishes other messages until a poison message is dead-lettered. That requires an acknowledgement after its
+     * first failure, and messages published earlier may all overtake it from other partitions.
      *
      * @return how often {@code publishControl} ran
      */

@@ -3,8 +3,9 @@ package dev.mqttdq.testkit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One tick of a steady stream of messages, which slows down to a tenth during a long outage. Otherwise the load on the machine would
- * decide whether a source broker's backlog ends near 1,000 messages, which a bridge reports as a probable overflow.
+ * One tick of a steady stream of messages, which slows down to a tenth during a long outage. Otherwise the load on the
+ * machine would decide whether a source broker's backlog ends near 1,000 messages, which a bridge reports as a probable
+ * overflow.
  */
 public final class SteadyTraffic implements Runnable {
 

@@ -17,8 +17,8 @@ import org.eclipse.paho.mqttv5.common.MqttSubscription;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 
 /**
- * An MQTT 5 client that records the messages it receives. It does not reconnect: a test of a broker outage puts a {@link TcpProxy} in front
- * of the service instead, or subscribes again with the same log.
+ * An MQTT 5 client that records the messages it receives. It does not reconnect: a test of a broker outage puts a
+ * {@link TcpProxy} in front of the service instead, or subscribes again with the same log.
  */
 public final class Subscriber implements AutoCloseable {
 

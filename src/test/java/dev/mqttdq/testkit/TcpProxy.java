@@ -20,8 +20,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A TCP proxy that injects network faults between a client and a broker. All controls apply immediately, to open and later connections.
- * Thread-safe.
+ * A TCP proxy that injects network faults between a client and a broker. All controls apply immediately, to open and
+ * later connections. Thread-safe.
  */
 public final class TcpProxy implements AutoCloseable {
 

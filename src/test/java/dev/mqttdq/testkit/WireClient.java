@@ -40,7 +40,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** A low-level MQTT client that sends only what the test specifies, down to single bytes. Blocking and not thread-safe. */
+/**
+ * A low-level MQTT client that sends only what the test specifies, down to single bytes. Blocking and not thread-safe.
+ */
 public final class WireClient implements AutoCloseable {
 
     private static final int PATIENCE_MILLIS = 30_000;

@@ -12,10 +12,15 @@ import dev.mqttdq.testkit.TestBroker;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The additions of disk format 5 and Kafka format 3: stream IDs, unpacked messages, stream positions and kept messages. */
+/**
+ * The additions of disk format 5 and Kafka format 3: stream IDs, unpacked messages, stream positions and kept messages.
+ */
 public final class BatchesAndReplay {
 
-    /** Both ends of a batched link. The broker {@code far} is between them, and {@code hq/} is the destination at the local one. */
+    /**
+     * Both ends of a batched link. The broker {@code far} is between them, and {@code hq/} is the destination at the
+     * local one.
+     */
     public static final String BRIDGES = """
             bridges.up {
               remote = far, filter_topic = "a/#", remote_topic = "${topic}", queue.keep_delivered = 36500d, ack_timeout_s = 3

@@ -21,7 +21,9 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Lists what users may rely on, one entry for each name and type, so that additions never invalidate an earlier list. */
+/**
+ * Lists what users may rely on, one entry for each name and type, so that additions never invalidate an earlier list.
+ */
 final class PublicInterface {
 
     private static final JsonMapper JSON = JsonMapper.shared();

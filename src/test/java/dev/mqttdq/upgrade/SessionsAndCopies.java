@@ -17,8 +17,8 @@ import java.util.List;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 
 /**
- * Writes and verifies the data that disk format 4 and Kafka format 2 added: ungranted filters, protocol versions, the members of a shared
- * session, and restored retained copies.
+ * Writes and verifies the data that disk format 4 and Kafka format 2 added: ungranted filters, protocol versions, the
+ * members of a shared session, and restored retained copies.
  */
 public final class SessionsAndCopies implements AutoCloseable {
 
@@ -74,7 +74,9 @@ public final class SessionsAndCopies implements AutoCloseable {
                 .replaceAll("(127.0.0.1\\\\:)\\d+(\\\\n(first|second))", "$1" + link.port() + "$2");
     }
 
-    /** The broker then reports the sessions as present, so only the stored entries show that they have no subscriptions. */
+    /**
+     * The broker then reports the sessions as present, so only the stored entries show that they have no subscriptions.
+     */
     public void createEmptySessions() {
         for (String clientId :
                 sharedSession ? List.of("device") : List.of("mqtt-dq-device.first", "mqtt-dq-device.second")) {

@@ -22,7 +22,10 @@ import java.util.stream.LongStream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.eclipse.paho.mqttv5.common.packet.UserProperty;
 
-/** Fills a data directory through a release's public interface, and verifies that a later version finds exactly that state. */
+/**
+ * Fills a data directory through a release's public interface, and verifies that a later version finds exactly that
+ * state.
+ */
 final class StoredState implements AutoCloseable {
 
     /** Published to each topic. The first {@link #SETTLED} are delivered before the upgrade. */

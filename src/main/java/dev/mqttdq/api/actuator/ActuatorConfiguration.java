@@ -35,8 +35,9 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
 /**
- * Adds this instance's health indicators, info and metrics to Spring Boot's actuator. Every indicator except {@code started} is always up:
- * the queues exist to ride out problems with a remote, the disk, a port or a configuration, and a restart would fix none of them.
+ * Adds this instance's health indicators, info and metrics to Spring Boot's actuator. Every indicator except
+ * {@code started} is always up: the queues exist to ride out problems with a remote, the disk, a port or a
+ * configuration, and a restart would fix none of them.
  */
 @EnableScheduling
 @Configuration(proxyBeanMethods = false)
@@ -44,7 +45,10 @@ public class ActuatorConfiguration {
 
     private static final int WARN_PERCENT = 50;
 
-    /** Masks every value but those of the active configuration, whose secrets are masked already. That includes the raw inputs. */
+    /**
+     * Masks every value but those of the active configuration, whose secrets are masked already. That includes the raw
+     * inputs.
+     */
     @Bean
     SanitizingFunction onlyTheActiveConfiguration(ObjectProvider<MqttDqProperties> properties) {
         return data -> {
@@ -147,9 +151,9 @@ public class ActuatorConfiguration {
     }
 
     /**
-     * Out of service until every enabled bridge and message queue has tried once to open its store and its local connection, the queue
-     * listener has tried to bind its port, and the engine is available. Stays up afterwards: rebuilds and later failures do not affect
-     * readiness.
+     * Out of service until every enabled bridge and message queue has tried once to open its store and its local
+     * connection, the queue listener has tried to bind its port, and the engine is available. Stays up afterwards:
+     * rebuilds and later failures do not affect readiness.
      */
     @Bean
     public static HealthIndicator startedHealthIndicator(LocalNode node, MessageQueues queues, QueueListener listener) {

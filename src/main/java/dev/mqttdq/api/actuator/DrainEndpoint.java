@@ -14,7 +14,10 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.stereotype.Component;
 
-/** {@code /actuator/drain}: drains this instance before it is removed. Responds immediately; a read reports the progress. */
+/**
+ * {@code /actuator/drain}: drains this instance before it is removed. Responds immediately; a read reports the
+ * progress.
+ */
 @Component
 @Endpoint(id = "drain")
 class DrainEndpoint {

@@ -20,8 +20,8 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.core.annotation.Order;
 
 /**
- * Prevents log injection by escaping control characters in the layout, so that no call site can forget it. It covers messages,
- * thread names and exceptions, on the console and in files. The JSON formats do their own escaping.
+ * Prevents log injection by escaping control characters in the layout, so that no call site can forget it. It covers
+ * messages, thread names and exceptions, on the console and in files. The JSON formats do their own escaping.
  */
 @Order(LoggingApplicationListener.DEFAULT_ORDER + 1)
 final class LogEscaping implements ApplicationListener<ApplicationEnvironmentPreparedEvent> {

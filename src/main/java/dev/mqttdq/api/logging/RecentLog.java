@@ -9,7 +9,10 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the latest log entries in memory for the diagnostics archive, because the service does not know where its output goes. */
+/**
+ * Keeps the latest log entries in memory for the diagnostics archive, because the service does not know where its
+ * output goes.
+ */
 public final class RecentLog extends AppenderBase<ILoggingEvent> {
 
     private static final String NAME = "recent";

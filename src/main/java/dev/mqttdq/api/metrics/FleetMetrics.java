@@ -23,8 +23,8 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.stereotype.Component;
 
 /**
- * The metrics of the monitored sites, with the names and labels of {@code grafana/sites.sh}. They are computed for each scrape, because
- * a registered meter for each of many thousand series would take more memory than the sites.
+ * The metrics of the monitored sites, with the names and labels of {@code grafana/sites.sh}. They are computed for each
+ * scrape, because a registered meter for each of many thousand series would take more memory than the sites.
  */
 @Component
 public final class FleetMetrics implements MultiCollector {

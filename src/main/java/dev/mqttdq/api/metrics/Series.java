@@ -28,8 +28,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A metric of bridges, queues or the configuration. {@link #ALL} is the single definition for the REST API, {@code /actuator/prometheus}
- * and the table in docs/reference/metrics.md. Names and labels are public: dashboards and alert rules depend on them.
+ * A metric of bridges, queues or the configuration. {@link #ALL} is the single definition for the REST API,
+ * {@code /actuator/prometheus} and the table in docs/reference/metrics.md. Names and labels are public: dashboards and
+ * alert rules depend on them.
  *
  * @param each the objects that get one line each
  * @param name the Prometheus name; that of a counter ends in {@code _total}
@@ -284,7 +285,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
             QUEUE.series(
                     "mqtt_dq_queue_problem",
                     "1 while the queue reports a problem other than drops at its limits",
-queue -> flag(queue.problem() != null && !QueueStats.DROPPING_AT_LIMITS.equals(queue.problem()))));
+                    queue -> flag(queue.problem() != null && !QueueStats.DROPPING_AT_LIMITS.equals(queue.problem()))));
 
     /** Whether the value is monotonic for the life of the process. */
     public boolean isCounter() {
@@ -311,7 +312,10 @@ queue -> flag(queue.problem() != null && !QueueStats.DROPPING_AT_LIMITS.equals(q
         return Map.entry(reason, counts.getOrDefault(reason, 0L));
     }
 
-    /** The least free space of all volumes, since bridges may use other volumes than the data directory. A value of 0 means unknown. */
+    /**
+     * The least free space of all volumes, since bridges may use other volumes than the data directory. A value of 0
+     * means unknown.
+     */
     private static double freeBytes(Now now) {
         if (now.configuration().configuration().engine().isShared()) {
             // The local volume holds no messages.

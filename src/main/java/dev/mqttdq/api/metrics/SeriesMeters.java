@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * Registers the lines of {@link Series} as meters. Meters are added and removed with their bridges and queues, so none becomes stale. All
- * values come from one snapshot that is at most a second old, so a scrape is consistent.
+ * Registers the lines of {@link Series} as meters. Meters are added and removed with their bridges and queues, so none
+ * becomes stale. All values come from one snapshot that is at most a second old, so a scrape is consistent.
  */
 public final class SeriesMeters {
 

@@ -51,8 +51,9 @@ import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
 
 /**
- * Reads and replaces the configuration of this instance. With the entity tag in {@code If-Match}, a write cannot overwrite a concurrent
- * change, whether it is active or not (RFC 9110 section 13.1.1). The generation alone detects only changes since startup.
+ * Reads and replaces the configuration of this instance. With the entity tag in {@code If-Match}, a write cannot
+ * overwrite a concurrent change, whether it is active or not (RFC 9110 section 13.1.1). The generation alone detects
+ * only changes since startup.
  */
 @RestController
 @RequestMapping(PluginApi.BASE)
@@ -234,7 +235,10 @@ class ConfigurationController {
                         + " messages on disk; a bridge with renamed_from = " + bridge + " sends them"));
     }
 
-    /** Lists the bridges that forward a topic of a broker, with the resulting topics, and then the message queues that store it. */
+    /**
+     * Lists the bridges that forward a topic of a broker, with the resulting topics, and then the message queues that
+     * store it.
+     */
     @GetMapping("/route")
     ResponseEntity<List<Object>> route(@RequestParam String topic, @RequestParam(defaultValue = "") String broker) {
         Configuration configuration = configurations.current().configuration();

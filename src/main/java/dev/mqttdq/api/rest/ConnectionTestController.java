@@ -125,7 +125,10 @@ class ConnectionTestController {
         return runLimited(() -> ConnectionTester.run(network, tested, topic, payload, nanoTime));
     }
 
-    /** The active remote with the same exact client ID. Its server may differ, because one broker can have several addresses. */
+    /**
+     * The active remote with the same exact client ID. Its server may differ, because one broker can have several
+     * addresses.
+     */
     private @Nullable BrokerSettings runningWithClientIdOf(BrokerSettings candidate) {
         String clientId = candidate.link().clientid();
         return configurations.current().configuration().remotes().values().stream()

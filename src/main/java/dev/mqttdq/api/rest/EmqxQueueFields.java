@@ -27,7 +27,10 @@ final class EmqxQueueFields {
 
     private EmqxQueueFields() {}
 
-    /** Removes the EMQX fields that are not supported, also from the queue templates under {@code auto_create}. Returns one warning per removed field. */
+    /**
+     * Removes the EMQX fields that are not supported, also from the queue templates under {@code auto_create}. Returns
+     * one warning per removed field.
+     */
     static List<String> removeUnsupported(Map<?, ?> body) {
         List<String> warnings = new ArrayList<>();
         body.forEach((key, value) -> {
@@ -48,8 +51,8 @@ final class EmqxQueueFields {
     }
 
     /**
-     * A client that edits a response sends each limit under both names, so the one that it changed wins. Two different changes
-     * are left for validation to reject. Without current settings, our own name wins.
+     * A client that edits a response sends each limit under both names, so the one that it changed wins. Two different
+     * changes are left for validation to reject. Without current settings, our own name wins.
      */
     static void resolveLimitAliases(Map<String, Object> body, Map<String, Object> current) {
         Map<?, ?> limits = limits(body);

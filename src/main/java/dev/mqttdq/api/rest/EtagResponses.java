@@ -12,13 +12,17 @@ import org.springframework.util.DigestUtils;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Conditional responses for clients that poll frequently. The entity tag stays the same for up to ten seconds if only time-dependent fields
- * change. A client that sends it back mostly gets an empty 304, and its data is never older than that.
+ * Conditional responses for clients that poll frequently. The entity tag stays the same for up to ten seconds if only
+ * time-dependent fields change. A client that sends it back mostly gets an empty 304, and its data is never older than
+ * that.
  */
 @Component
 class EtagResponses {
 
-    /** Matches the time-dependent fields. Their values contain no comma or quote, and quotes inside JSON strings are escaped. */
+    /**
+     * Matches the time-dependent fields. Their values contain no comma or quote, and quotes inside JSON strings are
+     * escaped.
+     */
     private static final Pattern PASSING =
             Pattern.compile("\"(uptime_seconds|oldest_age_ms|free_bytes|full_at|drained_at|per_minute)\":[^,}]*");
 

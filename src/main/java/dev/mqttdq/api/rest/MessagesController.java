@@ -40,8 +40,8 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
- * The queued messages and dead letters of a bridge or message queue on this instance. Browsing changes nothing; each request reads and
- * returns a bounded amount, with a cursor for the next page.
+ * The queued messages and dead letters of a bridge or message queue on this instance. Browsing changes nothing; each
+ * request reads and returns a bounded amount, with a cursor for the next page.
  */
 abstract class MessagesController {
 

@@ -17,7 +17,10 @@ import org.springframework.web.servlet.HandlerMapping;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 import tools.jackson.databind.JsonNode;
 
-/** Forwards each request about a bridge or a queue to the instance that owns it. A forwarded request is never forwarded again. */
+/**
+ * Forwards each request about a bridge or a queue to the instance that owns it. A forwarded request is never forwarded
+ * again.
+ */
 abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
 
     private final String kind;

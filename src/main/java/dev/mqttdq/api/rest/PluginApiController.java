@@ -29,8 +29,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The endpoints for dashboards and scripts written for the plugin, with exactly its fields. Each response aggregates all nodes, which query
- * each other at {@link NodeCodec#PATH}.
+ * The endpoints for dashboards and scripts written for the plugin, with exactly its fields. Each response aggregates
+ * all nodes, which query each other at {@link NodeCodec#PATH}.
  */
 @RestController
 @RequestMapping(PluginApi.BASE)
@@ -130,7 +130,10 @@ class PluginApiController {
         return JsonMapper.shared().<ObjectNode>valueToTree(snapshot).retain(fields);
     }
 
-    /** The overall status: {@code ok} if every node responded and every bridge is ok or disabled, otherwise {@code degraded}. */
+    /**
+     * The overall status: {@code ok} if every node responded and every bridge is ok or disabled, otherwise
+     * {@code degraded}.
+     */
     @GetMapping("/status")
     ResponseEntity<StatusResponse> status() {
         ClusterView view = views.current();

@@ -159,7 +159,10 @@ class QueueRouting extends OwnerRouting {
         return get(queue, PluginApi.ROOT + path, request);
     }
 
-    /** The queues that this instance owns. With shared storage, also those without an owner, because peers learn of a lost lease later. */
+    /**
+     * The queues that this instance owns. With shared storage, also those without an owner, because peers learn of a
+     * lost lease later.
+     */
     List<QueueView> own() {
         if (instances.shareStorage()) {
             return queues.queues();

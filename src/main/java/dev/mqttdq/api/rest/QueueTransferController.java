@@ -20,8 +20,8 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
- * Receives messages from cluster peers, and responds once they are durable. {@code now} is the sender's message clock, which can
- * differ from ours by weeks, so all times are shifted by the difference.
+ * Receives messages from cluster peers, and responds once they are durable. {@code now} is the sender's message clock,
+ * which can differ from ours by weeks, so all times are shifted by the difference.
  */
 @RestController
 class QueueTransferController {

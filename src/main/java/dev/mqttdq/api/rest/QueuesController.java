@@ -57,8 +57,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The message queues of all instances, at the same paths as in EMQX; {@link QueueRouting} routes each request to the queue's owner. A queue
- * is named in the path, or in the query ({@code /queue?name=…}) if its name has a slash, as with the deprecated {@code $q/} topics.
+ * The message queues of all instances, at the same paths as in EMQX; {@link QueueRouting} routes each request to the
+ * queue's owner. A queue is named in the path, or in the query ({@code /queue?name=…}) if its name has a slash, as with
+ * the deprecated {@code $q/} topics.
  */
 @RestController
 @RequestMapping(PluginApi.ROOT)

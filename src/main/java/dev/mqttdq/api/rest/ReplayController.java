@@ -42,7 +42,10 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
-/** The delivered messages that a bridge keeps, and their replay. With the Kafka engine, {@link BridgeRouting} forwards to the owner. */
+/**
+ * The delivered messages that a bridge keeps, and their replay. With the Kafka engine, {@link BridgeRouting} forwards
+ * to the owner.
+ */
 @RestController
 @RequestMapping(PluginApi.BASE + "/bridges/{bridge}/replay")
 class ReplayController {

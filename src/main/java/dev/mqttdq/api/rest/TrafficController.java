@@ -39,8 +39,9 @@ import org.springframework.web.server.ResponseStatusException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The traffic of a bridge: its heaviest topics, and its messages as they are delivered. With the Kafka engine, {@link BridgeRouting}
- * sends the request to the owner. In a cluster on disks, each instance delivers a share, so their results are combined.
+ * The traffic of a bridge: its heaviest topics, and its messages as they are delivered. With the Kafka engine,
+ * {@link BridgeRouting} sends the request to the owner. In a cluster on disks, each instance delivers a share, so their
+ * results are combined.
  */
 @RestController
 @RequestMapping(PluginApi.BASE + "/bridges/{bridge}")

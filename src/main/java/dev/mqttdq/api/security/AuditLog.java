@@ -25,9 +25,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Records who changed something over HTTP, and when: every successful request whose method is not read-only, and every export of
- * payloads. The last {@value #KEPT} entries survive restarts in {@code audit.log} in the data directory; all are in the service's log.
- * Thread-safe.
+ * Records who changed something over HTTP, and when: every successful request whose method is not read-only, and every
+ * export of payloads. The last {@value #KEPT} entries survive restarts in {@code audit.log} in the data directory; all
+ * are in the service's log. Thread-safe.
  */
 @RestController
 public class AuditLog {
@@ -92,7 +92,8 @@ public class AuditLog {
 
     synchronized void note(String user, String from, String action) {
         String shown = Printable.of(action.replace(PluginApi.BASE, "").replace(PluginApi.ROOT, ""));
-        AuditEvent entry = new AuditEvent(Instant.now().truncatedTo(ChronoUnit.SECONDS), Printable.of(user), from, shown);
+        AuditEvent entry =
+                new AuditEvent(Instant.now().truncatedTo(ChronoUnit.SECONDS), Printable.of(user), from, shown);
         log.info("audit: {} from {}: {}", entry.user(), from, shown);
         if (catalog.isShared()) {
             appendShared(entry);

@@ -32,8 +32,8 @@ import org.springframework.security.web.context.RequestAttributeSecurityContextR
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * HTTP Basic authentication (RFC 7617) with {@link PasswordAuthenticator}. A request that waits for the slow hash, or for a delayed
- * rejection, holds no thread.
+ * HTTP Basic authentication (RFC 7617) with {@link PasswordAuthenticator}. A request that waits for the slow hash, or
+ * for a delayed rejection, holds no thread.
  */
 final class BasicLoginFilter extends OncePerRequestFilter {
 

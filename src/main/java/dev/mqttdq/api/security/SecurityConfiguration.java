@@ -42,9 +42,9 @@ import org.springframework.security.web.access.intercept.AuthorizationFilter;
 import org.springframework.security.web.authentication.www.BasicAuthenticationFilter;
 
 /**
- * Requires HTTP Basic authentication on both ports, except for health and Prometheus metrics on the management port, and for peer requests
- * with the cluster secret. The operator is {@code spring.security.user}; without a configured password, Spring Boot generates one at each
- * start and logs it once. {@code mqtt-dq.viewer} has read-only access.
+ * Requires HTTP Basic authentication on both ports, except for health and Prometheus metrics on the management port,
+ * and for peer requests with the cluster secret. The operator is {@code spring.security.user}; without a configured
+ * password, Spring Boot generates one at each start and logs it once. {@code mqtt-dq.viewer} has read-only access.
  */
 @Configuration(proxyBeanMethods = false)
 @EnableConfigurationProperties(ServiceProperties.class)
@@ -138,8 +138,8 @@ public class SecurityConfiguration {
     }
 
     /**
-     * Whether a request is a dry run, a connection test or a transfer between peers. Matches by position, because the name of a bridge or
-     * queue may contain the same words.
+     * Whether a request is a dry run, a connection test or a transfer between peers. Matches by position, because the
+     * name of a bridge or queue may contain the same words.
      */
     private static boolean isTrial(HttpServletRequest request) {
         String path = request.getServletPath();
@@ -198,8 +198,8 @@ public class SecurityConfiguration {
     }
 
     /**
-     * Detects cross-site request forgery: a browser sends its cached credentials with every request, even one made by another site's page.
-     * Only the host is compared, because a reverse proxy may use another scheme.
+     * Detects cross-site request forgery: a browser sends its cached credentials with every request, even one made by
+     * another site's page. Only the host is compared, because a reverse proxy may use another scheme.
      */
     private static boolean isWriteFromElsewhere(HttpServletRequest request) {
         String origin = request.getHeader(HttpHeaders.ORIGIN);

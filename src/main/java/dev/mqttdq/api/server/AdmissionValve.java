@@ -18,9 +18,9 @@ import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
- * Limits the resources of a request before authentication. A quarter of the threads is reserved for the kubelet's probes, and another for
- * requests whose body is still arriving; a request that finds no free thread among the rest gets a 503. A body is read up to 4 MB, and only
- * on demand; authentication does not read it.
+ * Limits the resources of a request before authentication. A quarter of the threads is reserved for the kubelet's
+ * probes, and another for requests whose body is still arriving; a request that finds no free thread among the rest
+ * gets a 503. A body is read up to 4 MB, and only on demand; authentication does not read it.
  */
 final class AdmissionValve extends ValveBase {
 
@@ -97,8 +97,8 @@ final class AdmissionValve extends ValveBase {
     }
 
     /**
-     * Discards the rest of the body, because a client that is still sending at the close may miss the response. Only a few requests may do
-     * this at once.
+     * Discards the rest of the body, because a client that is still sending at the close may miss the response. Only a
+     * few requests may do this at once.
      */
     private static void discard(org.apache.coyote.Request request) throws IOException {
         ApplicationBufferHandler nowhere = new IdentityInputFilter(0);

@@ -16,8 +16,9 @@ import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.tomcat.util.net.NioEndpoint;
 
 /**
- * Always accepts new connections, and evicts older ones under load: the oldest from the busiest address. A connection is also
- * closed after a minute unless its response is progressing, which stops slow requests but allows long downloads.
+ * Always accepts new connections, and evicts older ones under load: the oldest from the busiest address. A connection
+ * is also closed after a minute unless its response is progressing, which stops slow requests but allows long
+ * downloads.
  *
  * <p>Public because Tomcat instantiates it by name.
  */

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 
 /**
- * Gives error responses without a body the format of all other API errors. They come from Spring, from the actuator, or from the server
- * before it has parsed the request.
+ * Gives error responses without a body the format of all other API errors. They come from Spring, from the actuator, or
+ * from the server before it has parsed the request.
  *
  * <p>Public because Tomcat instantiates it by name.
  */

@@ -9,9 +9,9 @@ import org.apache.catalina.connector.Response;
 import org.apache.catalina.valves.ValveBase;
 
 /**
- * Sends {@link PluginApi#JSON} verbatim. Tomcat splits the charset from the type and joins them again without the space, which is
- * equivalent by the standard but breaks scripts that compare the plugin's header as a string. Only the connector's own response accepts the
- * whole header.
+ * Sends {@link PluginApi#JSON} verbatim. Tomcat splits the charset from the type and joins them again without the
+ * space, which is equivalent by the standard but breaks scripts that compare the plugin's header as a string. Only the
+ * connector's own response accepts the whole header.
  */
 final class LiteralContentType extends ValveBase {
 

@@ -9,7 +9,10 @@ import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServerFactoryCustomizer;
 import org.springframework.context.annotation.Bean;
 
-/** Applies the same protection to the REST API port and to the management port, for which Spring creates a separate context. */
+/**
+ * Applies the same protection to the REST API port and to the management port, for which Spring creates a separate
+ * context.
+ */
 @ManagementContextConfiguration(value = ManagementContextType.CHILD, proxyBeanMethods = false)
 class PortsConfiguration {
 

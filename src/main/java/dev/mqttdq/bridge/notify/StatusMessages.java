@@ -55,10 +55,10 @@ import org.springframework.stereotype.Component;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Publishes the status of this instance, for sites that cannot be polled: a retained message at each broker of {@code notify.at}, on
- * each change of a bridge's status and after each interval. When the instance stops or loses its connection, the status becomes
- * offline. These messages bypass the queues of the bridges. A connection has only one will, so {@code notify.state_topic} gets a
- * connection of its own.
+ * Publishes the status of this instance, for sites that cannot be polled: a retained message at each broker of
+ * {@code notify.at}, on each change of a bridge's status and after each interval. When the instance stops or loses its
+ * connection, the status becomes offline. These messages bypass the queues of the bridges. A connection has only one
+ * will, so {@code notify.state_topic} gets a connection of its own.
  */
 @Component
 final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationListener, RuntimeWarnings {
@@ -444,7 +444,9 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
             return successor != null && successor.server().equals(broker.server()) && topic.equals(channel.topic(next));
         }
 
-        /** Publishes the offline status, or clears the retained status if the next configuration no longer reports here. */
+        /**
+         * Publishes the offline status, or clears the retained status if the next configuration no longer reports here.
+         */
         void sendLast(@Nullable Configuration next, Runnable finished) {
             PublishingConnection current = connection;
             connection = null;

@@ -3,14 +3,15 @@ package dev.mqttdq.bridge.retained;
 import java.util.List;
 
 /**
- * Decides when a bridge restores retained messages. Belongs to the bridge's ingress loop, which calls {@link #observe} once a second.
+ * Decides when a bridge restores retained messages. Belongs to the bridge's ingress loop, which calls {@link #observe}
+ * once a second.
  *
- * <p>A restore is due after each connect to the remote, because a clean session cannot tell whether the remote restarted. It is also
- * due after each gap in the subscription, which may have missed a QoS 0 update. While reconnects continue, the pause
- * between restores grows, so that they do not crowd out new messages.
+ * <p>A restore is due after each connect to the remote, because a clean session cannot tell whether the remote
+ * restarted. It is also due after each gap in the subscription, which may have missed a QoS 0 update. While reconnects
+ * continue, the pause between restores grows, so that they do not crowd out new messages.
  *
- * <p>A two-way bridge waits until the opposite bridges have forwarded what the remote has, so that its copies are up to date. A bridge
- * with a gap goes before one without. If both have one, the bridge with precedence goes first.
+ * <p>A two-way bridge waits until the opposite bridges have forwarded what the remote has, so that its copies are up to
+ * date. A bridge with a gap goes before one without. If both have one, the bridge with precedence goes first.
  */
 final class RestoreSchedule {
 

@@ -24,15 +24,18 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the source's retained messages again ({@code restore_retained}) as the {@link RestoreSchedule} decides, and keeps these
- * copies from overriding newer messages. A bridge without the setting takes part if an opposite bridge has it, because that bridge
- * must first learn what has changed at its remote.
+ * Forwards the source's retained messages again ({@code restore_retained}) as the {@link RestoreSchedule} decides, and
+ * keeps these copies from overriding newer messages. A bridge without the setting takes part if an opposite bridge has
+ * it, because that bridge must first learn what has changed at its remote.
  *
  * <p>{@link #check} belongs to the ingress loop. The other methods run on connection and partition threads.
  */
 public final class RetainedRestore implements RetainedReplay.Policy {
 
-    /** Each topic beyond these can cross the link twice. The memory grows with the topics in use, to at most 4 MB per table. */
+    /**
+     * Each topic beyond these can cross the link twice. The memory grows with the topics in use, to at most 4 MB per
+     * table.
+     */
     private static final int TOPICS_PER_BRIDGE = 98_000;
 
     private static final int TOPICS_PER_PARTITION = 10_000;
@@ -53,7 +56,9 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     /** What the opposite bridges have received from the remote since the last reconnect, by remote topic. */
     private final RecentValues atRemote = new RecentValues(TOPICS_PER_BRIDGE);
 
-    /** Reconnects of opposite bridges. This bridge's connection to the same broker may be dead without having noticed. */
+    /**
+     * Reconnects of opposite bridges. This bridge's connection to the same broker may be dead without having noticed.
+     */
     private final AtomicLong suspectedGaps = new AtomicLong();
 
     private volatile long checkedGaps;

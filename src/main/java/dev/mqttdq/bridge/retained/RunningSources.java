@@ -15,7 +15,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The source sessions of the running bridges, so that queued requests are not sent before their replies are subscribed. Thread-safe. */
+/**
+ * The source sessions of the running bridges, so that queued requests are not sent before their replies are subscribed.
+ * Thread-safe.
+ */
 public final class RunningSources {
 
     private final Supplier<Configuration> configuration;

@@ -27,12 +27,12 @@ import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
 
 /**
- * The state of a bridge at one moment, on one node or summed over several with {@link #plus}. Nodes exchange it, and the REST API, web
- * UI, health and metrics show it. Related figures form groups with their own {@code plus}, and are flat in JSON. Nodes of older
- * releases omit a new figure, which is then 0, false, empty or null.
+ * The state of a bridge at one moment, on one node or summed over several with {@link #plus}. Nodes exchange it, and
+ * the REST API, web UI, health and metrics show it. Related figures form groups with their own {@code plus}, and are
+ * flat in JSON. Nodes of older releases omit a new figure, which is then 0, false, empty or null.
  *
- * <p>The components that only serve as input for {@link StatusRules} are sent to peers alone. The descriptions of the others are
- * copied into the OpenAPI document.
+ * <p>The components that only serve as input for {@link StatusRules} are sent to peers alone. The descriptions of the
+ * others are copied into the OpenAPI document.
  *
  * @param source The broker it is subscribed at: local, or the name of a remote
  * @param remote The broker it forwards to: the name of a remote, or local

@@ -1,159 +1,141 @@
 package dev.mqttdq.bridge.status;
 
-import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
-import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
-import dev.mqttdq.bridge.status.LossRules.Loss;
-import dev.mqttdq.config.settings.BrokerSettings;
-import dev.mqttdq.egress.ConnectorSnapshot;
-import dev.mqttdq.egress.ConnectorSnapshot.Status;
 import dev.mqttdq.egress.feed.DeliveryProblem;
-import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
-import dev.mqttdq.egress.flow.Bottleneck;
-import dev.mqttdq.ingress.direct.ClientProblems;
-import dev.mqttdq.ingress.session.monitor.SourceMonitor;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
-import dev.mqttdq.mqtt.client.LinkWarning;
-import dev.mqttdq.store.PartitionSettings;
-import java.time.Duration;
-import java.util.List;
-import java.util.Objects;
 import java.util.function.Function;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The conditions that {@link StatusRules} can find in a bridge, each with its status, sentence and advice. */
-    @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
-    enum Finding {
-        OK(BridgeStatus.OK, null, null, null),
-        DISABLED(BridgeStatus.DISABLED, null, "Bridge disabled in config; workers stopped and queue purged", null),
-        NOT_PURGED(
-                BridgeStatus.DISABLED,
-                StatusRules::anyProblem,
-                "Bridge disabled in config; workers stopped, queue not yet purged",
-                "Check the permissions of the queue directory; the purge is retried automatically"),
-        STARTING(BridgeStatus.PARTIAL, null, "The bridge is starting", null),
-        CONNECTING(BridgeStatus.DISCONNECTED, null, "The bridge is connecting to the remote", null),
-        WORKERS_MISSING(
-                BridgeStatus.ERROR,
-                StatusRules::anyProblem,
-                "Expected bridge workers are missing",
-                "Fix the reported error; the bridge restarts automatically"),
-        NO_OWNER(
-                BridgeStatus.ERROR,
-                StatusRules::bridgeProblem,
-                "No instance runs this bridge",
-                "A takeover needs a few seconds. If this lasts, fix the reported error; the {source} buffers messages meanwhile"),
-        STORE_BROKEN(
-                BridgeStatus.ERROR,
-                StatusRules::storeProblem,
-                "A queue partition cannot store messages",
-                "Free disk space or fix the permissions of the volume; the {source} keeps the messages" + " meanwhile"),
-        QUEUE_FULL(
-                BridgeStatus.ERROR,
-                StatusRules::remoteProblem,
-                "A queue partition is full, so publishers wait",
-                "Restore or speed up delivery to the remote, or raise queue.max_total_bytes"),
-        TASK_FAILED(
-                BridgeStatus.ERROR, StatusRules::warningProblem, "An internal error may have stopped the bridge", null),
-        SUBSCRIPTION_REFUSED(
-                BridgeStatus.ERROR,
-                StatusRules::bridgeProblem,
-                "The {source} refused the subscription",
-                "Check that the {source} supports this subscription and that its ACL rules allow filter_topic"),
-        NONE_CONNECTED(
-                BridgeStatus.DISCONNECTED,
-                StatusRules::remoteProblem,
-                "All connector slots are disconnected",
-                "Check that the remote is reachable and accepts the credentials; messages are queued on disk"),
-        NO_NODE_RESPONDED(BridgeStatus.DISCONNECTED, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES),
-        SOME_CONNECTED(
-                BridgeStatus.PARTIAL,
-                StatusRules::remoteProblem,
-                "Only part of the connector capacity is connected",
-                "The other connections are retrying with back-off; if this persists, check the remote's connection limit"),
-        LOCAL_DISCONNECTED(
-                BridgeStatus.PARTIAL,
-                StatusRules::bridgeProblem,
-                "The {source} is not connected",
-                "Check that the {source} is reachable and accepts the credentials"),
-        SUBSCRIBING(
-                BridgeStatus.PARTIAL,
-                StatusRules::bridgeProblem,
-                "The {source} has not yet confirmed the subscription",
-                null),
-        LOOPING(
-                BridgeStatus.PARTIAL,
-                StatusRules::bridgeProblem,
-                "Messages run in a loop between bridges",
-                "Change filter_topic or remote_topic of one bridge to break the loop"),
-        PAUSED(
-                BridgeStatus.PARTIAL,
-                null,
-                "Paused by an operator; messages collect on disk",
-                "Resume the bridge to deliver the backlog"),
-        MULTIPLE_RECEIVERS(
-                BridgeStatus.PARTIAL, StatusRules::warningProblem, "More than one receiver confirms the batches", null),
-        NO_RECEIPTS(
-                BridgeStatus.PARTIAL,
-                StatusRules::remoteProblem,
-                "The receiver does not confirm the batches",
-                "Check that a bridge with unbatch = true subscribes to the batch topic, its status and dead letters, the ACL for the receipts, and the size limit of the broker"),
-        STALLED(
-                BridgeStatus.PARTIAL,
-                StatusRules::anyProblem,
-                "Messages are waiting but the remote has acknowledged none for over " + StatusRules.STALL_LIMIT.toSeconds() + " s",
-                "Check the link and the remote's load and ACL rules; a large message on a slow link may still be in transit"),
-        DRAINING(BridgeStatus.PARTIAL, null, "Draining for scale-down; not accepting new messages", null),
-        DRAINING_DISCONNECTED(
-                BridgeStatus.DISCONNECTED,
-                StatusRules::remoteProblem,
-                "Draining for scale-down; not accepting new messages, and all connector slots are disconnected",
-                "Restore the connection to the remote before removing this instance"),
-        STORE_DAMAGED(
-                BridgeStatus.PARTIAL,
-                StatusRules::storeProblem,
-                "A queue partition lost messages when it was opened",
-                "Check the log for the lost messages, and the volume for faults"),
-        SOURCE_WARNING(BridgeStatus.PARTIAL, StatusRules::warningProblem, "Possible message loss at the source", null),
-        /** {@link LossRules} has the sentence and the advice. */
-        LOSING(BridgeStatus.PARTIAL, null, null, null),
-        PUBLISHERS_WAIT(BridgeStatus.PARTIAL, StatusRules::warningProblem, "Publishers wait", null),
-        DEAD_LETTERING(
-                BridgeStatus.PARTIAL,
-                bridge -> StatusRules.other(bridge.losses().lastDeadLetter()),
-                "Some messages could not be delivered and are kept as dead letters",
-                "Fix the cause and resend the dead letters, or delete them"),
-        UNSTABLE(BridgeStatus.PARTIAL, StatusRules::remoteProblem, "The connection to the remote is unstable", null),
-        REFUSING(
-                BridgeStatus.PARTIAL,
-                StatusRules::remoteProblem,
-                "The remote refuses some messages, which are being retried",
-                "Check the remote's ACL rules and quota for this topic; other topics are not affected"),
-        CLIENT_REFUSED(BridgeStatus.PARTIAL, StatusRules::warningProblem, "A client needs attention", null),
-        CLUSTER_PARTIAL(BridgeStatus.PARTIAL, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES);
+@SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
+enum Finding {
+    OK(BridgeStatus.OK, null, null, null),
+    DISABLED(BridgeStatus.DISABLED, null, "Bridge disabled in config; workers stopped and queue purged", null),
+    NOT_PURGED(
+            BridgeStatus.DISABLED,
+            StatusRules::anyProblem,
+            "Bridge disabled in config; workers stopped, queue not yet purged",
+            "Check the permissions of the queue directory; the purge is retried automatically"),
+    STARTING(BridgeStatus.PARTIAL, null, "The bridge is starting", null),
+    CONNECTING(BridgeStatus.DISCONNECTED, null, "The bridge is connecting to the remote", null),
+    WORKERS_MISSING(
+            BridgeStatus.ERROR,
+            StatusRules::anyProblem,
+            "Expected bridge workers are missing",
+            "Fix the reported error; the bridge restarts automatically"),
+    NO_OWNER(
+            BridgeStatus.ERROR,
+            StatusRules::bridgeProblem,
+            "No instance runs this bridge",
+            "A takeover needs a few seconds. If this lasts, fix the reported error; the {source} buffers messages meanwhile"),
+    STORE_BROKEN(
+            BridgeStatus.ERROR,
+            StatusRules::storeProblem,
+            "A queue partition cannot store messages",
+            "Free disk space or fix the permissions of the volume; the {source} keeps the messages" + " meanwhile"),
+    QUEUE_FULL(
+            BridgeStatus.ERROR,
+            StatusRules::remoteProblem,
+            "A queue partition is full, so publishers wait",
+            "Restore or speed up delivery to the remote, or raise queue.max_total_bytes"),
+    TASK_FAILED(BridgeStatus.ERROR, StatusRules::warningProblem, "An internal error may have stopped the bridge", null),
+    SUBSCRIPTION_REFUSED(
+            BridgeStatus.ERROR,
+            StatusRules::bridgeProblem,
+            "The {source} refused the subscription",
+            "Check that the {source} supports this subscription and that its ACL rules allow filter_topic"),
+    NONE_CONNECTED(
+            BridgeStatus.DISCONNECTED,
+            StatusRules::remoteProblem,
+            "All connector slots are disconnected",
+            "Check that the remote is reachable and accepts the credentials; messages are queued on disk"),
+    NO_NODE_RESPONDED(BridgeStatus.DISCONNECTED, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES),
+    SOME_CONNECTED(
+            BridgeStatus.PARTIAL,
+            StatusRules::remoteProblem,
+            "Only part of the connector capacity is connected",
+            "The other connections are retrying with back-off; if this persists, check the remote's connection limit"),
+    LOCAL_DISCONNECTED(
+            BridgeStatus.PARTIAL,
+            StatusRules::bridgeProblem,
+            "The {source} is not connected",
+            "Check that the {source} is reachable and accepts the credentials"),
+    SUBSCRIBING(
+            BridgeStatus.PARTIAL,
+            StatusRules::bridgeProblem,
+            "The {source} has not yet confirmed the subscription",
+            null),
+    LOOPING(
+            BridgeStatus.PARTIAL,
+            StatusRules::bridgeProblem,
+            "Messages run in a loop between bridges",
+            "Change filter_topic or remote_topic of one bridge to break the loop"),
+    PAUSED(
+            BridgeStatus.PARTIAL,
+            null,
+            "Paused by an operator; messages collect on disk",
+            "Resume the bridge to deliver the backlog"),
+    MULTIPLE_RECEIVERS(
+            BridgeStatus.PARTIAL, StatusRules::warningProblem, "More than one receiver confirms the batches", null),
+    NO_RECEIPTS(
+            BridgeStatus.PARTIAL,
+            StatusRules::remoteProblem,
+            "The receiver does not confirm the batches",
+            "Check that a bridge with unbatch = true subscribes to the batch topic, its status and dead letters, the ACL for the receipts, and the size limit of the broker"),
+    STALLED(
+            BridgeStatus.PARTIAL,
+            StatusRules::anyProblem,
+            "Messages are waiting but the remote has acknowledged none for over " + StatusRules.STALL_LIMIT.toSeconds()
+                    + " s",
+            "Check the link and the remote's load and ACL rules; a large message on a slow link may still be in transit"),
+    DRAINING(BridgeStatus.PARTIAL, null, "Draining for scale-down; not accepting new messages", null),
+    DRAINING_DISCONNECTED(
+            BridgeStatus.DISCONNECTED,
+            StatusRules::remoteProblem,
+            "Draining for scale-down; not accepting new messages, and all connector slots are disconnected",
+            "Restore the connection to the remote before removing this instance"),
+    STORE_DAMAGED(
+            BridgeStatus.PARTIAL,
+            StatusRules::storeProblem,
+            "A queue partition lost messages when it was opened",
+            "Check the log for the lost messages, and the volume for faults"),
+    SOURCE_WARNING(BridgeStatus.PARTIAL, StatusRules::warningProblem, "Possible message loss at the source", null),
+    /** {@link LossRules} has the sentence and the advice. */
+    LOSING(BridgeStatus.PARTIAL, null, null, null),
+    PUBLISHERS_WAIT(BridgeStatus.PARTIAL, StatusRules::warningProblem, "Publishers wait", null),
+    DEAD_LETTERING(
+            BridgeStatus.PARTIAL,
+            bridge -> StatusRules.other(bridge.losses().lastDeadLetter()),
+            "Some messages could not be delivered and are kept as dead letters",
+            "Fix the cause and resend the dead letters, or delete them"),
+    UNSTABLE(BridgeStatus.PARTIAL, StatusRules::remoteProblem, "The connection to the remote is unstable", null),
+    REFUSING(
+            BridgeStatus.PARTIAL,
+            StatusRules::remoteProblem,
+            "The remote refuses some messages, which are being retried",
+            "Check the remote's ACL rules and quota for this topic; other topics are not affected"),
+    CLIENT_REFUSED(BridgeStatus.PARTIAL, StatusRules::warningProblem, "A client needs attention", null),
+    CLUSTER_PARTIAL(BridgeStatus.PARTIAL, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES);
 
-        private static final String ASK_INSTANCES = "Check that all instances are running and can reach each other";
+    private static final String ASK_INSTANCES = "Check that all instances are running and can reach each other";
 
-        final BridgeStatus status;
-        /** Finds the error to show, with any problem of the bridge as the fallback; null if none is shown. */
-        final @Nullable Function<BridgeSnapshot, @Nullable DeliveryProblem> error;
+    final BridgeStatus status;
+    /** Finds the error to show, with any problem of the bridge as the fallback; null if none is shown. */
+    final @Nullable Function<BridgeSnapshot, @Nullable DeliveryProblem> error;
 
-        final @Nullable String sentence;
-        final @Nullable String advice;
+    final @Nullable String sentence;
+    final @Nullable String advice;
 
-        Finding(
-                BridgeStatus status,
-                @Nullable Function<BridgeSnapshot, @Nullable DeliveryProblem> error,
-                @Nullable String sentence,
-                @Nullable String advice) {
-            this.status = status;
-            this.error = error;
-            this.sentence = sentence;
-            this.advice = advice;
-        }
-
-        boolean isDisconnect() {
-            return this == NONE_CONNECTED || this == SOME_CONNECTED || this == LOCAL_DISCONNECTED;
-        }
+    Finding(
+            BridgeStatus status,
+            @Nullable Function<BridgeSnapshot, @Nullable DeliveryProblem> error,
+            @Nullable String sentence,
+            @Nullable String advice) {
+        this.status = status;
+        this.error = error;
+        this.sentence = sentence;
+        this.advice = advice;
     }
+
+    boolean isDisconnect() {
+        return this == NONE_CONNECTED || this == SOME_CONNECTED || this == LOCAL_DISCONNECTED;
+    }
+}

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects message loss by comparing a bridge's counters at each snapshot. A loss is therefore shown for some minutes from the first
- * snapshot after it, however long ago it happened. Thread-safe.
+ * Detects message loss by comparing a bridge's counters at each snapshot. A loss is therefore shown for some minutes
+ * from the first snapshot after it, however long ago it happened. Thread-safe.
  */
 public final class Losses {
 

@@ -17,14 +17,13 @@ import dev.mqttdq.store.PartitionSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the status of a bridge from its snapshot, as a pure function. The status is {@link BridgeStatus#OK} exactly if there is no
- * reason. Problems are classified by their {@link Cause}, never by their text, which can contain topics.
+ * Derives the status of a bridge from its snapshot, as a pure function. The status is {@link BridgeStatus#OK} exactly
+ * if there is no reason. Problems are classified by their {@link Cause}, never by their text, which can contain topics.
  *
  * <p>The first finding that applies decides, in this order: disabled; workers missing, store broken or subscription
  * refused ({@code error}); no connector connected ({@code disconnected}); any other impairment ({@code partial}).
@@ -157,8 +156,8 @@ public final class StatusRules {
     }
 
     /**
-     * Whether there is a backlog and the remote acknowledges nothing. Age alone is no stall: a long backlog stays older than the limit
-     * while it drains.
+     * Whether there is a backlog and the remote acknowledges nothing. Age alone is no stall: a long backlog stays older
+     * than the limit while it drains.
      *
      * @param idle time since a message was last delivered, or none was queued
      */
@@ -295,7 +294,9 @@ public final class StatusRules {
                 .map(buffer -> other(buffer.problem())));
     }
 
-    /** The problem of the source session, or why the bridge does not run. A session reports a conflict as a warning too. */
+    /**
+     * The problem of the source session, or why the bridge does not run. A session reports a conflict as a warning too.
+     */
     static @Nullable DeliveryProblem bridgeProblem(BridgeSnapshot bridge) {
         String text = bridge.problem();
         boolean conflict = (bridge.local() == Local.DISCONNECTED || bridge.local() == Local.DRAINING)

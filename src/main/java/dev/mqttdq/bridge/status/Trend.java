@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forecasts when a bridge's queue will be full or drained, from the snapshots of the last minutes. A change of the bridge's condition
- * discards the earlier samples. Thread-safe.
+ * Forecasts when a bridge's queue will be full or drained, from the snapshots of the last minutes. A change of the
+ * bridge's condition discards the earlier samples. Thread-safe.
  */
 public final class Trend {
 

@@ -20,7 +20,9 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Copies the unsettled messages of one log. Neither side settles anything, so the target's count tells where to resume. */
+/**
+ * Copies the unsettled messages of one log. Neither side settles anything, so the target's count tells where to resume.
+ */
 final class LogCopy {
     private static final int BATCH_MESSAGES = 4_000;
     private static final long BATCH_BYTES = 1 << 20;

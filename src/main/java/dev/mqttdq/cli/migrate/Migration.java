@@ -36,7 +36,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundles;
 
-/** Copies bridges, orphans, queues, dead letters and client IDs. The brokers keep buffering in the same sessions meanwhile. Used once. */
+/**
+ * Copies bridges, orphans, queues, dead letters and client IDs. The brokers keep buffering in the same sessions
+ * meanwhile. Used once.
+ */
 public final class Migration {
     private static final List<String> DOCUMENTS = List.of(
             "message_queues/registry.json",

@@ -17,7 +17,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Converts one {@code connection} into a remote and its bridges. Every option that it does not use gets a comment. Single use. */
+/**
+ * Converts one {@code connection} into a remote and its bridges. Every option that it does not use gets a comment.
+ * Single use.
+ */
 final class ConnectionConverter {
 
     /** mosquitto tries every 5 s, but only opens a socket; a check here is a whole MQTT connection. */
@@ -63,7 +66,10 @@ final class ConnectionConverter {
         bidirectional = rules.stream().anyMatch(rule -> rules.stream().anyMatch(rule::loopsWith));
     }
 
-    /** The {@code notify} section for {@code notification_topic}, if a client may publish there. Call it before {@link #convert}. */
+    /**
+     * The {@code notify} section for {@code notification_topic}, if a client may publish there. Call it before
+     * {@link #convert}.
+     */
     Optional<HoconSection> convertNotifications() {
         boolean enabled = !rules.isEmpty()
                 && connection.last("notifications").map(Directive::isTrue).orElse(true);

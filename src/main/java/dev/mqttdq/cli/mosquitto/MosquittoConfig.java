@@ -70,7 +70,10 @@ final class MosquittoConfig {
         return global;
     }
 
-    /** {@code port} and {@code bind_address} define it wherever they are. Its other options precede the first listener line. */
+    /**
+     * {@code port} and {@code bind_address} define it wherever they are. Its other options precede the first listener
+     * line.
+     */
     private void addDefaultListener() {
         Optional<Directive> port = global.last("port");
         Optional<Directive> address = global.last("bind_address");

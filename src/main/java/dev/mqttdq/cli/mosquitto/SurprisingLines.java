@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Warns of bridge options that mosquitto does not read as their author probably meant them, or that mean something else here. */
+/**
+ * Warns of bridge options that mosquitto does not read as their author probably meant them, or that mean something else
+ * here.
+ */
 final class SurprisingLines {
 
     /** The options whose value is the whole rest of the line. */

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** One direction of a {@code topic} line. {@code from} and {@code to} are the prefixes at the source and the destination. */
+/**
+ * One direction of a {@code topic} line. {@code from} and {@code to} are the prefixes at the source and the
+ * destination.
+ */
 record TopicRule(Directive directive, boolean outgoing, String pattern, int qos, String from, String to) {
 
     private static final String TOPIC = "${topic}";

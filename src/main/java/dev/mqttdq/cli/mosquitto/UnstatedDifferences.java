@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Describes the differences in behaviour that no line of a {@code connection} shows: mosquitto's defaults and global options. */
+/**
+ * Describes the differences in behaviour that no line of a {@code connection} shows: mosquitto's defaults and global
+ * options.
+ */
 final class UnstatedDifferences {
 
     private UnstatedDifferences() {}

@@ -14,8 +14,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
 /**
- * Calls a running service with the credentials from the service's own environment variables. It uses {@link HttpURLConnection}
- * for its timeout per read, which detects a stalled export without limiting a long one.
+ * Calls a running service with the credentials from the service's own environment variables. It uses
+ * {@link HttpURLConnection} for its timeout per read, which detects a stalled export without limiting a long one.
  */
 public final class ServiceClient {
 

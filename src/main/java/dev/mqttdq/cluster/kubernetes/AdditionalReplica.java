@@ -27,8 +27,8 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.annotation.Order;
 
 /**
- * Any pod but the first. It stays in standby until it is in the peer list and the first replica uses shared subscriptions.
- * Connecting earlier would take over that replica's sessions or duplicate its messages.
+ * Any pod but the first. It stays in standby until it is in the peer list and the first replica uses shared
+ * subscriptions. Connecting earlier would take over that replica's sessions or duplicate its messages.
  */
 final class AdditionalReplica extends Replica {
 

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the backlog of a queue from a leaving instance to the queue's new owner. A message is deleted here only after the owner
- * has stored it. Last-value queues are not moved: an old value would replace a newer one. Not thread-safe.
+ * Moves the backlog of a queue from a leaving instance to the queue's new owner. A message is deleted here only after
+ * the owner has stored it. Last-value queues are not moved: an old value would replace a newer one. Not thread-safe.
  */
 final class BacklogTransfer {
 

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pod 0, which every scale-down keeps. It admits new replicas once its own subscriptions are shared, stays in cluster mode until
- * the others have left, and reports those that left data behind.
+ * Pod 0, which every scale-down keeps. It admits new replicas once its own subscriptions are shared, stays in cluster
+ * mode until the others have left, and reports those that left data behind.
  */
 final class FirstReplica extends Replica {
 

@@ -21,7 +21,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 
-/** This pod's role in scaling: {@link FirstReplica} or {@link AdditionalReplica}. Polls its peers on the thread {@code replica}. */
+/**
+ * This pod's role in scaling: {@link FirstReplica} or {@link AdditionalReplica}. Polls its peers on the thread
+ * {@code replica}.
+ */
 abstract class Replica implements DataPath, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Replica.class);

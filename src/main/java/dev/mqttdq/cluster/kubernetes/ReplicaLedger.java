@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The first replica's durable record of the other replicas. An entry stays until its replica reports a complete drain, so that
- * a scale-down cannot leave messages behind unnoticed. Not thread-safe.
+ * The first replica's durable record of the other replicas. An entry stays until its replica reports a complete drain,
+ * so that a scale-down cannot leave messages behind unnoticed. Not thread-safe.
  */
 final class ReplicaLedger {
 

@@ -41,7 +41,10 @@ final class ShutdownDrain {
         this.nanoTime = nanoTime;
     }
 
-    /** Blocks until the first replica has recorded the result of the drain, or until the timeout. A restart drains nothing. */
+    /**
+     * Blocks until the first replica has recorded the result of the drain, or until the timeout. A restart drains
+     * nothing.
+     */
     void runIfLeaving(BooleanSupplier recorded) {
         if (timeout.isZero()) {
             return;

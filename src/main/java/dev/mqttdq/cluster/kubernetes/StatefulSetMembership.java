@@ -15,11 +15,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Reads the desired replica count of this pod's StatefulSet from the Kubernetes API. The pod is leaving if its ordinal is beyond that count
- * and at least one replica remains. It is not leaving on a restart, or if the StatefulSet is deleted or scaled to zero: then no peer takes
- * over, the volumes remain, and so must the sessions at the local broker.
+ * Reads the desired replica count of this pod's StatefulSet from the Kubernetes API. The pod is leaving if its ordinal
+ * is beyond that count and at least one replica remains. It is not leaving on a restart, or if the StatefulSet is
+ * deleted or scaled to zero: then no peer takes over, the volumes remain, and so must the sessions at the local broker.
  *
- * <p>Needs permission to {@code get} this one StatefulSet. If the API does not respond within seconds, the pod stays, which loses nothing.
+ * <p>Needs permission to {@code get} this one StatefulSet. If the API does not respond within seconds, the pod stays,
+ * which loses nothing.
  */
 public final class StatefulSetMembership implements Membership {
 

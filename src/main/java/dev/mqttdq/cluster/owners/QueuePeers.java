@@ -30,11 +30,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The instances that {@code mqtt-dq.cluster.peers} lists, each of which owns some of the message queues. Without a list or a secret there are
- * no owners.
+ * The instances that {@code mqtt-dq.cluster.peers} lists, each of which owns some of the message queues. Without a list
+ * or a secret there are no owners.
  *
- * <p>Every two seconds each instance asks the others for their {@link QueueNode}, also those that have left the list, which may still
- * have messages. It finds itself by its name, or when it hears its own answer. The thread {@code cluster-queues} does that.
+ * <p>Every two seconds each instance asks the others for their {@link QueueNode}, also those that have left the list,
+ * which may still have messages. It finds itself by its name, or when it hears its own answer. The thread
+ * {@code cluster-queues} does that.
  */
 public final class QueuePeers extends RemoteQueues {
 
@@ -137,7 +138,10 @@ public final class QueuePeers extends RemoteQueues {
         }
     }
 
-    /** Warns about a peer that reports no listener, after a grace period for its start. The peer's own log has the cause. */
+    /**
+     * Warns about a peer that reports no listener, after a grace period for its start. The peer's own log has the
+     * cause.
+     */
     private void warnIfUnheard(ServerAddress peer, QueueNode node) {
         if (!node.queues() || node.entrance() != null) {
             unheard.remove(peer);

@@ -31,7 +31,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds queue owners through a shared engine. Listener credentials are polled from the peers, so that Kafka stores no secret. */
+/**
+ * Finds queue owners through a shared engine. Listener credentials are polled from the peers, so that Kafka stores no
+ * secret.
+ */
 public final class SharedQueuePeers extends RemoteQueues {
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
@@ -114,7 +117,10 @@ public final class SharedQueuePeers extends RemoteQueues {
         return unit(queue).map(ownership::owner).isPresent();
     }
 
-    /** Without a known owner, consumers wait at all peers. That also serves them while this instance is cut off from the engine. */
+    /**
+     * Without a known owner, consumers wait at all peers. That also serves them while this instance is cut off from the
+     * engine.
+     */
     @Override
     public List<PeerListenerEndpoint> entrances(String queue) {
         return registry.serving(queue)
@@ -165,7 +171,9 @@ public final class SharedQueuePeers extends RemoteQueues {
                 });
     }
 
-    /** Each listener routes by its own copy of the registry, and acknowledges without a queue that it does not know yet. */
+    /**
+     * Each listener routes by its own copy of the registry, and acknowledges without a queue that it does not know yet.
+     */
     private CompletableFuture<Boolean> isRoutedByPeers(String name) {
         QueueDefinition queue = registry.find(name).orElse(null);
         CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);

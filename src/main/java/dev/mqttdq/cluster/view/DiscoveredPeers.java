@@ -11,8 +11,8 @@ import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 
 /**
- * Finds the instances through Spring Cloud's discovery client. Lookups may block on the network, so they run one at a time on a dedicated
- * thread. Thread-safe.
+ * Finds the instances through Spring Cloud's discovery client. Lookups may block on the network, so they run one at a
+ * time on a dedicated thread. Thread-safe.
  */
 public final class DiscoveredPeers implements AutoCloseable {
 

@@ -24,9 +24,9 @@ import tools.jackson.databind.json.JsonMapper;
  * {"protocol": 2, "view": {"node": "mqtt-dq-0", "instance": "…", "uptime_seconds": 17, "bridges": […]}}
  * }</pre>
  *
- * The format is compatible across releases, for rolling upgrades: unknown fields are ignored, and missing ones are 0, false, empty or
- * null. Fields may be added, but a change of name or meaning requires a new protocol version, and views of different versions are not
- * aggregated. Thread-safe.
+ * The format is compatible across releases, for rolling upgrades: unknown fields are ignored, and missing ones are 0,
+ * false, empty or null. Fields may be added, but a change of name or meaning requires a new protocol version, and views
+ * of different versions are not aggregated. Thread-safe.
  */
 public final class NodeCodec {
 

@@ -50,7 +50,10 @@ public record PeerAccess(
         return shared.isEmpty() ? fallback.value() : BEARER + shared.value();
     }
 
-    /** Whether the header holds a peer's bearer token, compared in constant time. Passwords go through the throttled login. */
+    /**
+     * Whether the header holds a peer's bearer token, compared in constant time. Passwords go through the throttled
+     * login.
+     */
     public boolean admits(@Nullable String authorization) {
         return authorization != null
                 && authorization.startsWith(BEARER)

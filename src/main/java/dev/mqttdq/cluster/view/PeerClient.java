@@ -27,8 +27,9 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The HTTP client for peers: fetches their views and forwards user requests. Follows no redirects, limits the size of responses, and closes
- * the connections of abandoned requests. Each request completes or fails within its timeout. Thread-safe and non-blocking.
+ * The HTTP client for peers: fetches their views and forwards user requests. Follows no redirects, limits the size of
+ * responses, and closes the connections of abandoned requests. Each request completes or fails within its timeout.
+ * Thread-safe and non-blocking.
  */
 public final class PeerClient implements AutoCloseable {
 

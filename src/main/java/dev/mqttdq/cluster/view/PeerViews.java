@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queries this instance and all its peers in parallel. Concurrent callers share the round in progress, so they add no load. Each round ends
- * within {@link ClusterSettings#timeout}, whatever the peers do.
+ * Queries this instance and all its peers in parallel. Concurrent callers share the round in progress, so they add no
+ * load. Each round ends within {@link ClusterSettings#timeout}, whatever the peers do.
  */
 public final class PeerViews implements ClusterViews {
 
@@ -94,7 +94,9 @@ public final class PeerViews implements ClusterViews {
                 .handle((done, failure) -> view(asked, limit, timeout));
     }
 
-    /** Counts each instance once, even if it has two addresses, and this instance whether or not it is in the peer list. */
+    /**
+     * Counts each instance once, even if it has two addresses, and this instance whether or not it is in the peer list.
+     */
     private ClusterView view(
             Map<ServerAddress, CompletableFuture<NodeView>> answers, Duration limit, Duration timeout) {
         NodeView own = self.view();

@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of an instance's message queues, as it reports it to peers in JSON. Fields may be added, but must never change their name or
- * meaning.
+ * The state of an instance's message queues, as it reports it to peers in JSON. Fields may be added, but must never
+ * change their name or meaning.
  *
  * @param instance the ID of its process
  * @param queues whether it has any

@@ -28,9 +28,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A configuration as a tree of maps, lists, strings, numbers and booleans, for JSON. Defaults are filled in, secrets are masked by type
- * and by content, and a value from a variable is shown as <code>${EMQXDQ_NAME}</code>. Except for the masks, the tree parses to the same
- * configuration.
+ * A configuration as a tree of maps, lists, strings, numbers and booleans, for JSON. Defaults are filled in, secrets
+ * are masked by type and by content, and a value from a variable is shown as <code>${EMQXDQ_NAME}</code>. Except for
+ * the masks, the tree parses to the same configuration.
  */
 public final class EffectiveConfiguration {
 
@@ -40,7 +40,10 @@ public final class EffectiveConfiguration {
     /** Shown in place of this site's values, so that a configuration that is written back still serves every site. */
     private final Map<String, Object> templates;
 
-    /** Under v2, the keys to omit: written back, their values would stop following the site and the remote. Null otherwise. */
+    /**
+     * Under v2, the keys to omit: written back, their values would stop following the site and the remote. Null
+     * otherwise.
+     */
     private final @Nullable Set<String> implied;
 
     private EffectiveConfiguration(Path dataDir, Map<String, String> variables) {

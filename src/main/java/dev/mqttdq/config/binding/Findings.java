@@ -15,7 +15,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
-/** Collects all problems and notices of a candidate configuration, so that no problem hides another. Not thread-safe. */
+/**
+ * Collects all problems and notices of a candidate configuration, so that no problem hides another. Not thread-safe.
+ */
 public final class Findings {
 
     private static final int LONGEST_VALUE = 120;

@@ -116,8 +116,7 @@ final class ForeignKeys {
             bridge(COUNT, "remove it; a bridge limits its backlog in bytes, with 'queue.max_total_bytes'"),
             bridge(SIZE, "it belongs at 'queue.max_total_bytes' for the backlog, or 'batch.max_bytes' for one batch"),
             new Hint(StorageSettings.class, SIZE, "max_total_bytes"),
-            new Hint(
-                    StorageSettings.class, SWITCH + "|name|type", "remove it, because every bridge has its own queue"),
+            new Hint(StorageSettings.class, SWITCH + "|name|type", "remove it, because every bridge has its own queue"),
             new Hint(BatchSettings.class, SWITCH, "remove it; 'batch.topic' turns batching on"),
             new Hint(BatchSettings.class, SIZE, "max_bytes"),
             new Hint(BatchSettings.class, COUNT, "remove it; 'batch.max_bytes' and 'batch.max_delay' limit a batch"),

@@ -7,7 +7,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Finds why a value was refused if its type's requirement would not show it: a repair of that one fault makes the value valid. */
+/**
+ * Finds why a value was refused if its type's requirement would not show it: a repair of that one fault makes the value
+ * valid.
+ */
 final class RefusalCause {
 
     private static final Pattern PADDING = Pattern.compile("^[\\s\\p{Z}\\p{Cf}]+|[\\s\\p{Z}\\p{Cf}]+$");

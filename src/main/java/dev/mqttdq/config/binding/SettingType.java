@@ -48,8 +48,8 @@ import org.springframework.format.datetime.standard.DurationFormatterUtils;
  * @param min the minimum; null if the value is not a number
  * @param max the maximum; null if the value is not a number
  * @param choices all values; empty if there are too many to list
- * @param parser converts the raw value from a file or a property source (text, number, boolean or list), or throws an {@link
- *     IllegalArgumentException} that states the requirement
+ * @param parser converts the raw value from a file or a property source (text, number, boolean or list), or throws an
+ *     {@link IllegalArgumentException} that states the requirement
  */
 public record SettingType(
         Kind kind,

@@ -19,16 +19,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one section of a configuration. A record declares them with Spring Boot and Jakarta Validation annotations:
+ * The settings of one section of a configuration. A record declares them with Spring Boot and Jakarta Validation
+ * annotations:
  *
  * <ul>
- *   <li>each component is a setting, whose key is its name in snake case or {@code @Name}; a suffix of the key ({@code _s}, {@code _ms})
- *       sets the unit;
+ *   <li>each component is a setting, whose key is its name in snake case or {@code @Name}; a suffix of the key
+ *       ({@code _s}, {@code _ms}) sets the unit;
  *   <li>without {@code @DefaultValue} it is required, unless it is {@code @Nullable};
- *   <li>{@code @Min}, {@code @Max} and {@code @Pattern} constrain it beyond its Java type ({@link SettingType}), and {@link Live} means
- *       that a change needs no reconnect;
- *   <li>a record is a group, whose key and a dot prefix the keys of its settings; a map has items by name, and a list of records has them
- *       by position; a broker is referenced by name;
+ *   <li>{@code @Min}, {@code @Max} and {@code @Pattern} constrain it beyond its Java type ({@link SettingType}), and
+ *       {@link Live} means that a change needs no reconnect;
+ *   <li>a record is a group, whose key and a dot prefix the keys of its settings; a map has items by name, and a list
+ *       of records has them by position; a broker is referenced by name;
  *   <li>{@code @param} describes it; the reference page is generated from that text.
  * </ul>
  */
@@ -147,7 +148,10 @@ public final class Settings<R> {
         return key.replaceFirst("\\..*", "");
     }
 
-    /** Creates a record from values that are indexed by path and key, or by component name for components that are not settings. */
+    /**
+     * Creates a record from values that are indexed by path and key, or by component name for components that are not
+     * settings.
+     */
     R create(String path, Map<String, ?> values) {
         return Records.create(type, component -> argument(path, component.getName(), values));
     }

@@ -29,11 +29,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * Binds a {@link SettingsTree} to records. Collects every problem and continues with a placeholder value. For a single use.
+ * Binds a {@link SettingsTree} to records. Collects every problem and continues with a placeholder value. For a single
+ * use.
  *
  * <p>A value that is exactly <code>${EMQXDQ_NAME}</code> is replaced by that environment variable, byte for byte. An
- * empty variable counts as set. The substituted keys are recorded, because any variable may hold a secret. Other values may
- * contain {@link SiteValues}.
+ * empty variable counts as set. The substituted keys are recorded, because any variable may hold a secret. Other values
+ * may contain {@link SiteValues}.
  */
 public final class SettingsReader {
 
@@ -104,7 +105,9 @@ public final class SettingsReader {
                 false);
     }
 
-    /** Creates a reader without variable substitution, for queues that are created in addition to the configured ones. */
+    /**
+     * Creates a reader without variable substitution, for queues that are created in addition to the configured ones.
+     */
     public SettingsReader(Findings findings, MessageQueuesSettings configured) {
         this(findings);
         publisherIsTold = configured.fromProperty() != null;
@@ -116,7 +119,9 @@ public final class SettingsReader {
         return Collections.unmodifiableMap(variables);
     }
 
-    /** The written form of the values that contain {@link SiteValues}, by key; complete once everything has been read. */
+    /**
+     * The written form of the values that contain {@link SiteValues}, by key; complete once everything has been read.
+     */
     public Map<String, Object> templates() {
         return Collections.unmodifiableMap(templates);
     }
@@ -275,8 +280,9 @@ public final class SettingsReader {
     }
 
     /**
-     * Whether a subscription auto-creates a queue of this type: as set explicitly, else if any of the type's settings is present, else if
-     * it is the default type. The name and filter, which come from the subscription, get placeholders.
+     * Whether a subscription auto-creates a queue of this type: as set explicitly, else if any of the type's settings
+     * is present, else if it is the default type. The name and filter, which come from the subscription, get
+     * placeholders.
      */
     private Object option(Setting setting, Map<String, Object> tree, Map<String, Object> values) {
         String group = setting.key() + ".";

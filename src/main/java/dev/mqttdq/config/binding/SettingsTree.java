@@ -19,9 +19,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one source, by key, with a nested map for each named item: <code>{"local.server": …, "bridges": {"to-cloud":
- * {"queue.sync": …}}}</code>. Normalizes any tree to that form and reports unknown keys. The names of bridges and other items stay
- * unchanged. For a single use.
+ * The settings of one source, by key, with a nested map for each named item: <code>{"local.server": …, "bridges":
+ * {"to-cloud": {"queue.sync": …}}}</code>. Normalizes any tree to that form and reports unknown keys. The names of
+ * bridges and other items stay unchanged. For a single use.
  */
 public final class SettingsTree {
 
@@ -106,7 +106,10 @@ public final class SettingsTree {
         return name.indexOf('.') < 0 ? dotted(path, name) : path + "[" + name + "]";
     }
 
-    /** Sets the value at the end of a path. It is stored under an empty name, because longer paths may continue from there. */
+    /**
+     * Sets the value at the end of a path. It is stored under an empty name, because longer paths may continue from
+     * there.
+     */
     public static void insert(Map<String, Object> tree, List<String> path, @Nullable Object value) {
         Map<String, Object> at = tree;
         for (String element : path) {

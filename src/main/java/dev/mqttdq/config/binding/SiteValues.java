@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces {@link SitePlaceholders} in topics, prefixes, client IDs, user names and {@code site}. Those are recognized by their key, so
- * that a new setting inherits the rule.
+ * Replaces {@link SitePlaceholders} in topics, prefixes, client IDs, user names and {@code site}. Those are recognized
+ * by their key, so that a new setting inherits the rule.
  *
  * @param siteId called only if a value needs it
  */
@@ -34,8 +34,8 @@ public record SiteValues(String node, Supplier<String> siteId) {
     }
 
     /**
-     * The written value with the placeholders replaced. If that would be wrong, a setting that earlier releases accepted with the literal
-     * text keeps it, with a warning, and any other is refused.
+     * The written value with the placeholders replaced. If that would be wrong, a setting that earlier releases
+     * accepted with the literal text keeps it, with a warning, and any other is refused.
      *
      * @param clustered whether other instances must arrive at the same value
      */

@@ -63,7 +63,10 @@ public final class Spellings {
         return url.matches() ? url.group(3) : null;
     }
 
-    /** Returns the wanted settings, spelled as in the present ones wherever both mean the same. Defaults are neither added nor removed. */
+    /**
+     * Returns the wanted settings, spelled as in the present ones wherever both mean the same. Defaults are neither
+     * added nor removed.
+     */
     public static Map<String, Object> retain(
             Settings<?> settings, Map<String, Object> present, Map<String, Object> wanted, Defaults defaults) {
         Map<String, Object> result = new LinkedHashMap<>(wanted);

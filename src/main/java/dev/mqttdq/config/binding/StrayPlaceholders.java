@@ -13,12 +13,18 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds text that other programs would expand, and says how to write it here. Never quotes more of a secret than a variable's name. */
+/**
+ * Finds text that other programs would expand, and says how to write it here. Never quotes more of a secret than a
+ * variable's name.
+ */
 final class StrayPlaceholders {
 
     static final String NO_VARIABLES = "numbers and booleans cannot use variables";
 
-    /** Matches the placeholders of Spring, shells, Kubernetes and template engines and, as the whole value, those of shells and Windows. */
+    /**
+     * Matches the placeholders of Spring, shells, Kubernetes and template engines and, as the whole value, those of
+     * shells and Windows.
+     */
     private static final Pattern PLACEHOLDER = Pattern.compile(
             "\\$\\{\\??([A-Za-z_][\\w.-]{0,99})(?::[^}]{0,200})?}|\\$\\(([A-Z_]\\w{0,99})\\)|\\{\\{ *\\.?([\\w.]{1,99}) *}}"
                     + "|^\\$([A-Z][A-Z0-9_]{3,99})$|^%([A-Z][A-Z0-9_]{2,99})%$"

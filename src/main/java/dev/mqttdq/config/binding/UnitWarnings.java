@@ -8,7 +8,10 @@ import java.util.regex.Pattern;
 import org.springframework.format.annotation.DurationFormat.Style;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 
-/** Warns of a duration or size whose unit is missing or ambiguous. What is plausible follows from the setting's type and default. */
+/**
+ * Warns of a duration or size whose unit is missing or ambiguous. What is plausible follows from the setting's type and
+ * default.
+ */
 final class UnitWarnings {
 
     private static final Pattern BARE = Pattern.compile("\\d{1,12}");

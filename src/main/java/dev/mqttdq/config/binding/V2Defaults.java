@@ -32,7 +32,8 @@ final class V2Defaults {
     }
 
     /**
-     * The default of a setting that this class {@linkplain #covers covers}, as it would be written; null if it is that of v1.
+     * The default of a setting that this class {@linkplain #covers covers}, as it would be written; null if it is that
+     * of v1.
      *
      * @param written what the setting's section sets
      * @param values the section's earlier settings, by key

@@ -13,7 +13,10 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.MapPropertySource;
 
-/** Adds the ConfigMap's {@code application.yaml} to the environment before logging and the web server read their properties. */
+/**
+ * Adds the ConfigMap's {@code application.yaml} to the environment before logging and the web server read their
+ * properties.
+ */
 public final class ConfigMapStartup implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
 
     @Override

@@ -31,12 +31,12 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
- * Watches one ConfigMap through the Kubernetes API, on the thread {@code configmap-watch}. A change has Spring Cloud Kubernetes reread
- * its property sources, updates the snapshot, and ends in one {@link RefreshEvent}. A watch event only triggers a consistent read,
- * because a resumed watch replays old versions. Polling covers a broken watch.
+ * Watches one ConfigMap through the Kubernetes API, on the thread {@code configmap-watch}. A change has Spring Cloud
+ * Kubernetes reread its property sources, updates the snapshot, and ends in one {@link RefreshEvent}. A watch event
+ * only triggers a consistent read, because a resumed watch replays old versions. Polling covers a broken watch.
  *
- * <p>Spring Cloud's own watcher is disabled: it aborts the start if the API refuses it, and needs the right to read every ConfigMap of
- * the namespace.
+ * <p>Spring Cloud's own watcher is disabled: it aborts the start if the API refuses it, and needs the right to read
+ * every ConfigMap of the namespace.
  */
 final class ConfigMapWatch implements SmartLifecycle {
 

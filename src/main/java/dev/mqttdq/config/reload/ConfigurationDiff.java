@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The differences between two configurations: for each bridge, and whether any message queue differs. It compares resolved settings, including those of the remote, so spelling, order and explicit defaults make no difference.
+ * The differences between two configurations: for each bridge, and whether any message queue differs. It compares
+ * resolved settings, including those of the remote, so spelling, order and explicit defaults make no difference.
  *
  * @param bridges the bridges that differ, by name
  * @param queues whether the settings of message queues differ

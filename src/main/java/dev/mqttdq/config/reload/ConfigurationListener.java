@@ -25,8 +25,8 @@ public interface ConfigurationListener {
     default void release() {}
 
     /**
-     * Called on the thread of {@link ConfigurationService} once a new configuration is active. The reload completes after the call
-     * returns. Not called if nothing changed.
+     * Called on the thread of {@link ConfigurationService} once a new configuration is active. The reload completes
+     * after the call returns. Not called if nothing changed.
      */
     void configurationChanged(Configuration before, Configuration after, ConfigurationDiff diff);
 

@@ -40,9 +40,9 @@ import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.StandardEnvironment;
 
 /**
- * Binds a complete {@link Configuration} from the Spring environment and the configuration file, or rejects it with all its
- * problems. The environment overrides the file, key by key. Only <code>${EMQXDQ_NAME}</code> and {@link SiteValues} are
- * substituted.
+ * Binds a complete {@link Configuration} from the Spring environment and the configuration file, or rejects it with all
+ * its problems. The environment overrides the file, key by key. Only <code>${EMQXDQ_NAME}</code> and {@link SiteValues}
+ * are substituted.
  *
  * <p>Thread-safe; holds no configuration itself.
  */
@@ -155,7 +155,9 @@ public final class ConfigurationLoader {
         return new ConfigurationLoader(environment, variables).load(new ConfigFile(file).tree());
     }
 
-    /** While set, default client IDs for subscribing stay those of a cluster, even if the sources disable cluster mode. */
+    /**
+     * While set, default client IDs for subscribing stay those of a cluster, even if the sources disable cluster mode.
+     */
     void keepSharedSessions(boolean keep) {
         keepSharedSessions = keep;
     }

@@ -84,12 +84,17 @@ public final class ConfigurationService
     /** The file's fingerprint at the last poll. Confined to this service's thread. */
     private String lastPolled = "";
 
-    /** The fingerprints of the secret files at the last read and at the last poll. Confined to this service's thread. */
+    /**
+     * The fingerprints of the secret files at the last read and at the last poll. Confined to this service's thread.
+     */
     private Set<String> secretsRead = Set.of();
 
     private Set<String> secretsPolled = Set.of();
 
-    /** The active file, which only this service's thread uses. Holds the file's secrets and the names of its variables, but not their values. */
+    /**
+     * The active file, which only this service's thread uses. Holds the file's secrets and the names of its variables,
+     * but not their values.
+     */
     private Map<String, Object> activeFile = Map.of();
 
     /** The fingerprint of that content; null after a start from the last good version. */
@@ -309,7 +314,10 @@ public final class ConfigurationService
         events = publisher;
     }
 
-    /** Spring Cloud's own event arrives on any thread, after {@code /actuator/refresh} or a ConfigMap has changed the environment. */
+    /**
+     * Spring Cloud's own event arrives on any thread, after {@code /actuator/refresh} or a ConfigMap has changed the
+     * environment.
+     */
     @Override
     public void onApplicationEvent(EnvironmentChangeEvent event) {
         if (event instanceof RefreshEvent refresh) {
@@ -319,7 +327,10 @@ public final class ConfigurationService
         }
     }
 
-    /** This listener runs first, so that Spring Cloud finds the log levels of a new ConfigMap snapshot in the environment. */
+    /**
+     * This listener runs first, so that Spring Cloud finds the log levels of a new ConfigMap snapshot in the
+     * environment.
+     */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
@@ -407,8 +418,8 @@ public final class ConfigurationService
     }
 
     /**
-     * While held, a reload that disables cluster mode only reduces the peer list to its first entry. Replicas that are leaving
-     * still share the subscriptions and have queues to hand over.
+     * While held, a reload that disables cluster mode only reduces the peer list to its first entry. Replicas that are
+     * leaving still share the subscriptions and have queues to hand over.
      */
     public void holdClusterMode(boolean hold) {
         holdClusterMode = hold;
@@ -590,8 +601,8 @@ public final class ConfigurationService
     /**
      * Call before a new tree replaces the file's. Confined to this service's thread.
      *
-     * @throws InvalidConfigurationException if it is empty and the active file is not: a file truncated by a full disk or a stalled
-     *     copy must not stop bridges
+     * @throws InvalidConfigurationException if it is empty and the active file is not: a file truncated by a full disk
+     *     or a stalled copy must not stop bridges
      */
     void rejectIfTruncated(Map<String, Object> next) {
         if (next.isEmpty()

@@ -118,8 +118,8 @@ public final class ConfigurationWriter {
     }
 
     /**
-     * The entity tag: the generation and the fingerprint of the file as last read. The generation alone restarts with each process,
-     * and ignores a rejected edit. Read the tag before the state that it belongs to.
+     * The entity tag: the generation and the fingerprint of the file as last read. The generation alone restarts with
+     * each process, and ignores a rejected edit. Read the tag before the state that it belongs to.
      */
     public String tag() {
         return tag(service.lastRead());
@@ -165,7 +165,10 @@ public final class ConfigurationWriter {
         return file.flatMap(one -> one.version(number));
     }
 
-    /** The active and the new value of each key that a text would change. An absent value is false, and secrets are masked. */
+    /**
+     * The active and the new value of each key that a text would change. An absent value is false, and secrets are
+     * masked.
+     */
     public Map<String, List<Object>> differences(String text) {
         Map<String, List<Object>> differences = new TreeMap<>();
         Configuration then = candidateOf(text);

@@ -12,7 +12,10 @@ import java.util.concurrent.BlockingQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Kubernetes Events on the service's ConfigMap. Any thread may add one; {@link ConfigMapWatch} sends them when the API is reachable. */
+/**
+ * Kubernetes Events on the service's ConfigMap. Any thread may add one; {@link ConfigMapWatch} sends them when the API
+ * is reachable.
+ */
 public final class KubernetesEvents {
 
     private static final Logger log = LoggerFactory.getLogger(KubernetesEvents.class);

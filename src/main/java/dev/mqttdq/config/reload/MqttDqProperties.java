@@ -144,7 +144,9 @@ public final class MqttDqProperties implements ActiveConfiguration {
         return listeners;
     }
 
-    /** The form for {@code /actuator/configprops}: the keys of the file, with secrets masked and variables unresolved. */
+    /**
+     * The form for {@code /actuator/configprops}: the keys of the file, with secrets masked and variables unresolved.
+     */
     @JsonValue
     public Map<String, Object> masked() {
         return view().tree();

@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores the hidden parts of a configuration that a client read and sent back: masked secrets and variable references. Prevents a user
- * who does not know a password from redirecting it to another server. Not thread-safe.
+ * Restores the hidden parts of a configuration that a client read and sent back: masked secrets and variable
+ * references. Prevents a user who does not know a password from redirecting it to another server. Not thread-safe.
  */
 final class PresentValues {
 
@@ -119,7 +119,8 @@ final class PresentValues {
     }
 
     /**
-     * Checks that a password that the text does not contain, because it is masked or set outside the file, keeps its destination.
+     * Checks that a password that the text does not contain, because it is masked or set outside the file, keeps its
+     * destination.
      *
      * @param text the tree as submitted
      * @param wanted the tree with its values restored

@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
 
 /**
- * The one event that reloads the configuration, whether the file, the ConfigMap, the REST API or {@code /actuator/refresh} caused
- * it. Spring Cloud applies the log levels on the same event. Published and handled on the thread of {@link ConfigurationService}.
+ * The one event that reloads the configuration, whether the file, the ConfigMap, the REST API or
+ * {@code /actuator/refresh} caused it. Spring Cloud applies the log levels on the same event. Published and handled on
+ * the thread of {@link ConfigurationService}.
  */
 public final class RefreshEvent extends EnvironmentChangeEvent {
 
@@ -16,7 +17,9 @@ public final class RefreshEvent extends EnvironmentChangeEvent {
 
     private transient @Nullable Reload result;
 
-    /** The source is not the application context, so Spring Cloud does not reset and rebind its own properties beans. */
+    /**
+     * The source is not the application context, so Spring Cloud does not reset and rebind its own properties beans.
+     */
     RefreshEvent(ConfigurationService source) {
         super(source, Set.of());
     }

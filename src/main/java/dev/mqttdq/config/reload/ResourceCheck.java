@@ -82,7 +82,10 @@ final class ResourceCheck {
         return problems;
     }
 
-    /** Returns the new problems, and also tries the listener's ports and certificate files, which this process has not opened yet. */
+    /**
+     * Returns the new problems, and also tries the listener's ports and certificate files, which this process has not
+     * opened yet.
+     */
     List<Problem> introducedAtStart(Configuration before, Configuration after) {
         List<Problem> problems = introduced(before, after);
         problems.addAll(added(ListenerResources::unbindable, before, after));

@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 
-/** Replaces the stack trace for an invalid {@code application.yaml}, which would quote the line and any secret in it. */
+/**
+ * Replaces the stack trace for an invalid {@code application.yaml}, which would quote the line and any secret in it.
+ */
 final class SpringYamlFailureAnalyzer implements FailureAnalyzer {
 
     @Override

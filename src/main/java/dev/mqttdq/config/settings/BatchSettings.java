@@ -14,8 +14,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param maxDelay Longest time for which a message waits for others to join its batch. At most one hour.
  * @param maxBytes Maximum compressed size of a batch, from 1KB to 1MB. A larger message travels as a batch of one.
  * @param receipts Whether a message stays queued until the receiving mqtt-dq confirms that it is on disk there.
- * @param listenOnly Whether a bridge with {@code unbatch} stores the batches that it sees, and never confirms one. Set it on every
- *     receiver of a batch topic but one.
+ * @param listenOnly Whether a bridge with {@code unbatch} stores the batches that it sees, and never confirms one. Set
+ *     it on every receiver of a batch topic but one.
  */
 public record BatchSettings(
         @Quiet @Nullable String topic,

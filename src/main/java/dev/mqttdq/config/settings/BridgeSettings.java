@@ -24,48 +24,59 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param enable Whether the bridge runs. Disabling it purges its queue.
  * @param renamedFrom The bridge's previous name. It takes over the backlog on disk and the session at the source.
  * @param source Where messages come from: {@code local}, {@code listener}, or a name in <code>remotes</code>.
- * @param remote The broker to forward to: a name in <code>remotes</code>, or {@code local} if that is not the {@code source}.
- * @param protoVer MQTT version for publishing: 3.1, 3.1.1 or 5.0. Only MQTT 5 can report a rejected message; with older versions, a message
- *     denied by an ACL can be lost and still count as published.
- * @param protoFallback Whether {@code proto_ver = v5} falls back to MQTT 3.1.1 if the remote does not support MQTT 5. Never with {@code
- *     site} or {@code max_hops}.
- * @param clientidPrefix Client ID prefix, followed by the connection index. Must be unique per site. Empty selects the default.
+ * @param remote The broker to forward to: a name in <code>remotes</code>, or {@code local} if that is not the
+ *     {@code source}.
+ * @param protoVer MQTT version for publishing: 3.1, 3.1.1 or 5.0. Only MQTT 5 can report a rejected message; with older
+ *     versions, a message denied by an ACL can be lost and still count as published.
+ * @param protoFallback Whether {@code proto_ver = v5} falls back to MQTT 3.1.1 if the remote does not support MQTT 5.
+ *     Never with {@code site} or {@code max_hops}.
+ * @param clientidPrefix Client ID prefix, followed by the connection index. Must be unique per site. Empty selects the
+ *     default.
  * @param keepalive MQTT keep-alive in seconds; 0 disables it. An MQTT 5 remote's Server Keep Alive overrides it.
- * @param poolSize Number of connections to the remote. Always 1 with {@code batch.topic} or the {@code azure-iot-hub} profile.
+ * @param poolSize Number of connections to the remote. Always 1 with {@code batch.topic} or the {@code azure-iot-hub}
+ *     profile.
  * @param connectOnDemand Whether the bridge keeps one connection while idle, and opens the others only for a backlog.
- * @param bufferPoolSize Number of queue partitions; partition i uses connection i mod {@code pool_size}. Use a multiple of {@code
- *     pool_size}.
- * @param filterTopic Topic filter, or list of filters, to forward. A message that matches several is forwarded once. Wildcards are allowed;
- *     shared subscriptions are not.
+ * @param bufferPoolSize Number of queue partitions; partition i uses connection i mod {@code pool_size}. Use a multiple
+ *     of {@code pool_size}.
+ * @param filterTopic Topic filter, or list of filters, to forward. A message that matches several is forwarded once.
+ *     Wildcards are allowed; shared subscriptions are not.
  * @param excludeTopic Topic filter, or list of filters, to exclude from {@code filter_topic}.
- * @param stripPrefix Leading topic levels to remove before {@code ${topic}} is substituted; {@code +} matches any level. {@code site/+/}
- *     turns {@code site/7/temp} into {@code temp}. Every {@code filter_topic} must start with it.
- * @param remoteTopic Topic at the remote; every {@code ${topic}} becomes the topic at the source. Applied when a message is sent.
- * @param enqueueTimeout Disk write latency in milliseconds above which a QoS 1 or 2 message logs a warning. The message is not lost.
- * @param maxInflight Maximum in-flight messages per connection. {@code auto} follows the link's bandwidth and round-trip time. The remote's
- *     Receive Maximum and the memory budget also apply.
+ * @param stripPrefix Leading topic levels to remove before {@code ${topic}} is substituted; {@code +} matches any
+ *     level. {@code site/+/} turns {@code site/7/temp} into {@code temp}. Every {@code filter_topic} must start with
+ *     it.
+ * @param remoteTopic Topic at the remote; every {@code ${topic}} becomes the topic at the source. Applied when a
+ *     message is sent.
+ * @param enqueueTimeout Disk write latency in milliseconds above which a QoS 1 or 2 message logs a warning. The message
+ *     is not lost.
+ * @param maxInflight Maximum in-flight messages per connection. {@code auto} follows the link's bandwidth and
+ *     round-trip time. The remote's Receive Maximum and the memory budget also apply.
  * @param priority Priority among the bridges to one remote; higher values get most of a saturated link or rate cap.
- * @param remoteSession {@code persistent} resumes the MQTT session after a reconnect, so that QoS 2 messages in flight are not duplicated.
- * @param restoreRetained Whether to forward the source's retained messages again after each connect to the remote or the source. A copy is
- *     dropped if a newer message is known. Replaces the source's {@code retain_handling} for this bridge.
- * @param remoteQos QoS for publishing. {@code ${qos}} keeps the message's QoS; {@code at_most_1} downgrades QoS 2 to QoS 1.
+ * @param remoteSession {@code persistent} resumes the MQTT session after a reconnect, so that QoS 2 messages in flight
+ *     are not duplicated.
+ * @param restoreRetained Whether to forward the source's retained messages again after each connect to the remote or
+ *     the source. A copy is dropped if a newer message is known. Replaces the source's {@code retain_handling} for this
+ *     bridge.
+ * @param remoteQos QoS for publishing. {@code ${qos}} keeps the message's QoS; {@code at_most_1} downgrades QoS 2 to
+ *     QoS 1.
  * @param remoteRetain Retain flag for publishing; {@code ${retain}} keeps the message's flag.
- * @param maxPublishRetries Total attempts before a message is dead-lettered; 0 acts as 1. With -1 attempts are unlimited, and only poison
- *     and undeliverable messages are dead-lettered.
- * @param ackTimeout Acknowledgement timeout in seconds, after which the bridge reconnects. Transfer time of large messages is not counted.
+ * @param maxPublishRetries Total attempts before a message is dead-lettered; 0 acts as 1. With -1 attempts are
+ *     unlimited, and only poison and undeliverable messages are dead-lettered.
+ * @param ackTimeout Acknowledgement timeout in seconds, after which the bridge reconnects. Transfer time of large
+ *     messages is not counted.
  * @param hangUpTimeout Seconds for which a message is retried while the remote closes the connection on it, or only its
  *     batch gets no receipt. It is then dead-lettered ({@code hung_up}). 0 retries for ever.
- * @param maxPublishRate Maximum messages per second that the bridge publishes; 0 for no limit. 0.5 is one message every two seconds.
- * @param topicInterval Minimum interval in milliseconds between messages of one topic. The latest message is sent when the interval ends;
- *     earlier ones are dropped ({@code topic_interval}). 0 for no limit.
- * @param maxHops Drops messages that were already forwarded this many times, counted in the user property {@code mqtt-dq-hops}. Stops loops
- *     between MQTT 5 brokers. 0 disables counting.
- * @param site Unique site name for bridging the same topics in both directions. Forwarded messages carry it in the user property {@code
- *     mqtt-dq-site}, and messages that already carry it are skipped. Requires MQTT 5 end to end.
- * @param arrivalProperty Whether forwarded messages carry their original arrival time in the user property {@code mqtt-dq-arrived-at}.
- *     Requires {@code proto_ver = v5} or {@code batch.topic}.
- * @param unbatch Whether the messages that match {@code filter_topic} are batches to unpack. Each message gets the topic of its batch,
- *     {@code /}, and its own topic.
+ * @param maxPublishRate Maximum messages per second that the bridge publishes; 0 for no limit. 0.5 is one message every
+ *     two seconds.
+ * @param topicInterval Minimum interval in milliseconds between messages of one topic. The latest message is sent when
+ *     the interval ends; earlier ones are dropped ({@code topic_interval}). 0 for no limit.
+ * @param maxHops Drops messages that were already forwarded this many times, counted in the user property
+ *     {@code mqtt-dq-hops}. Stops loops between MQTT 5 brokers. 0 disables counting.
+ * @param site Unique site name for bridging the same topics in both directions. Forwarded messages carry it in the user
+ *     property {@code mqtt-dq-site}, and messages that already carry it are skipped. Requires MQTT 5 end to end.
+ * @param arrivalProperty Whether forwarded messages carry their original arrival time in the user property
+ *     {@code mqtt-dq-arrived-at}. Requires {@code proto_ver = v5} or {@code batch.topic}.
+ * @param unbatch Whether the messages that match {@code filter_topic} are batches to unpack. Each message gets the
+ *     topic of its batch, {@code /}, and its own topic.
  */
 public record BridgeSettings(
         String name,

@@ -23,8 +23,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * The connection and subscription settings of the local broker or a remote.
  *
  * @param name the name that bridges use: its key in {@code remotes}, or {@link #LOCAL}
- * @param broker Address of the broker as {@code host:port}, IPv6 in brackets. Without a port: 1883, with TLS 8883; with {@code transport =
- *     ws} 80 and 443.
+ * @param broker Address of the broker as {@code host:port}, IPv6 in brackets. Without a port: 1883, with TLS 8883; with
+ *     {@code transport = ws} 80 and 443.
  * @param username User name for authentication. Leave empty for anonymous access.
  * @param password Password for authentication. Only MQTT 5 allows one without a user name.
  * @param access Transport, proxy and credential files.
@@ -32,26 +32,30 @@ import org.springframework.boot.context.properties.bind.Name;
  *     dead-lettered before sending.
  * @param profileLimits Overrides for single limits of the profile.
  * @param connectTimeout Timeout in seconds for a connection attempt, up to CONNACK.
- * @param connections Number of connections shared by all bridges that publish to this broker; the broker's limits apply to their combined
- *     traffic. 0 gives each bridge its own {@code pool_size} connections. A bridge with this broker as its {@code source} opens one more.
+ * @param connections Number of connections shared by all bridges that publish to this broker; the broker's limits apply
+ *     to their combined traffic. 0 gives each bridge its own {@code pool_size} connections. A bridge with this broker
+ *     as its {@code source} opens one more.
  * @param link Failover, reconnects and bandwidth.
- * @param protocol MQTT version for subscribing: {@code v5}, {@code v4} (3.1.1, which loses the retain flag and properties), or {@code auto}
- *     to try 5 and fall back to 3.1.1.
+ * @param protocol MQTT version for subscribing: {@code v5}, {@code v4} (3.1.1, which loses the retain flag and
+ *     properties), or {@code auto} to try 5 and fall back to 3.1.1.
  * @param keepalive MQTT keep-alive for subscribing and for status messages, in seconds; 0 disables it.
- * @param clientidPrefix Client ID prefix for subscribing. At a remote it is followed by the remote's and the bridge's name, and must be
- *     unique per site. After a change, the old session is drained and ended. Empty selects the default.
- * @param sessionExpiry Seconds for which the broker keeps the session and its messages while this service is disconnected. 0 uses a clean
- *     session, which loses the messages published in that time.
- * @param receiveMaximum Maximum unacknowledged incoming QoS 1 and 2 messages per bridge or queue. Lower values make mosquitto drop messages
- *     in bursts. Memory is bounded independently.
- * @param maxPacketSize Maximum size of a received message, with its topic and properties. A larger one is acknowledged, dropped and counted
- *     ({@code too_large}). {@code auto} is the highest value allowed: 1/24 of the heap.
+ * @param clientidPrefix Client ID prefix for subscribing. At a remote it is followed by the remote's and the bridge's
+ *     name, and must be unique per site. After a change, the old session is drained and ended. Empty selects the
+ *     default.
+ * @param sessionExpiry Seconds for which the broker keeps the session and its messages while this service is
+ *     disconnected. 0 uses a clean session, which loses the messages published in that time.
+ * @param receiveMaximum Maximum unacknowledged incoming QoS 1 and 2 messages per bridge or queue. Lower values make
+ *     mosquitto drop messages in bursts. Memory is bounded independently.
+ * @param maxPacketSize Maximum size of a received message, with its topic and properties. A larger one is acknowledged,
+ *     dropped and counted ({@code too_large}). {@code auto} is the highest value allowed: 1/24 of the heap.
  * @param subscribeQos Maximum QoS of the subscription.
- * @param retainHandling When existing retained messages are received: 0 on every subscribe, 1 on a new subscription, 2 never.
+ * @param retainHandling When existing retained messages are received: 0 on every subscribe, 1 on a new subscription, 2
+ *     never.
  * @param watchDrops Whether to subscribe to the drop counter of mosquitto or EMQX under {@code $SYS}, and warn when it
  *     grows. Not used with a cloud provider's profile.
  * @param shadowsLocal true for a remote with the deprecated name {@link #LOCAL}; otherwise null
- * @param certificates SHA-256 fingerprints of the pinned server certificates; null if only {@code ssl} controls verification
+ * @param certificates SHA-256 fingerprints of the pinned server certificates; null if only {@code ssl} controls
+ *     verification
  */
 public record BrokerSettings(
         String name,
@@ -208,17 +212,20 @@ public record BrokerSettings(
     /**
      * How the network path to a broker is used.
      *
-     * @param fallbackServers Further {@code host:port} addresses for publishing, tried in turn after a failed connection attempt, with
-     *     the same credentials and TLS settings. Subscriptions use only {@code server}, which holds their session.
-     * @param primaryRetry While a fallback server is in use, check {@code server} at this interval in seconds, and return to it when
-     *     it accepts a connection. Unset: stay on the fallback until its connection closes.
+     * @param fallbackServers Further {@code host:port} addresses for publishing, tried in turn after a failed
+     *     connection attempt, with the same credentials and TLS settings. Subscriptions use only {@code server}, which
+     *     holds their session.
+     * @param primaryRetry While a fallback server is in use, check {@code server} at this interval in seconds, and
+     *     return to it when it accepts a connection. Unset: stay on the fallback until its connection closes.
      * @param maxReconnectDelay Maximum reconnect back-off in seconds. Unset: 60, or 10 for subscriptions at the local
      *     broker, which also retry a refused TCP connection every 100 to 250 ms.
      * @param maxConnectsPerMinute Limit on the connects of each client ID in any 60 seconds, for brokers that ban
      *     frequent connects. 0: no limit, or 14 for a day after a ban.
-     * @param maxBytesPerSecond Cap on the MQTT bytes per second that all bridges of this instance publish to this broker; 0 for no cap.
-     * @param clientid Exact client ID, for brokers that bind it to a device. All bridges then publish and subscribe on one connection,
-     *     with this broker's {@code proto_ver} and {@code keepalive_s}. QoS 2 is published as QoS 1 unless {@code session_expiry_s} is 0.
+     * @param maxBytesPerSecond Cap on the MQTT bytes per second that all bridges of this instance publish to this
+     *     broker; 0 for no cap.
+     * @param clientid Exact client ID, for brokers that bind it to a device. All bridges then publish and subscribe on
+     *     one connection, with this broker's {@code proto_ver} and {@code keepalive_s}. QoS 2 is published as QoS 1
+     *     unless {@code session_expiry_s} is 0.
      * @param topicAliases Whether bridges use topic aliases if an MQTT 5 broker offers them.
      */
     public record LinkSettings(

@@ -11,8 +11,8 @@ import org.springframework.boot.context.properties.bind.Name;
 /**
  * Periodic end-to-end verification.
  *
- * @param topics Source topics of the probe messages. Each is verified through every enabled bridge that forwards it. Empty disables
- *     the canary.
+ * @param topics Source topics of the probe messages. Each is verified through every enabled bridge that forwards it.
+ *     Empty disables the canary.
  * @param interval Seconds between runs.
  * @param timeout Timeout of each run, in seconds.
  */

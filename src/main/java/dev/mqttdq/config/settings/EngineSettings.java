@@ -15,14 +15,16 @@ import org.springframework.boot.context.properties.bind.Name;
 /**
  * The storage engine. Read at startup only.
  *
- * @param type {@code disk} stores messages in the data directory. {@code kafka} stores all state in Apache Kafka, so that any instance
- *     can take over a bridge or queue.
- * @param deployment Prefix of the Kafka topics and transactional IDs, and name of the consumer group. Unique per deployment.
- * @param address Address ({@code host:port}) at which other instances reach this one's REST API. Defaults to the host name and
- *     {@code server.port}.
+ * @param type {@code disk} stores messages in the data directory. {@code kafka} stores all state in Apache Kafka, so
+ *     that any instance can take over a bridge or queue.
+ * @param deployment Prefix of the Kafka topics and transactional IDs, and name of the consumer group. Unique per
+ *     deployment.
+ * @param address Address ({@code host:port}) at which other instances reach this one's REST API. Defaults to the host
+ *     name and {@code server.port}.
  * @param takeoverAfter Time without a heartbeat after which other instances take over. Kafka allows no less than its
  *     {@code group.min.session.timeout.ms}.
- * @param maxSlots Maximum number of slots, and so of instances that get work. A slot holds bridges and queues that move together.
+ * @param maxSlots Maximum number of slots, and so of instances that get work. A slot holds bridges and queues that move
+ *     together.
  */
 public record EngineSettings(
         @DefaultValue("disk") Type type,
@@ -61,13 +63,14 @@ public record EngineSettings(
      * The Kafka cluster.
      *
      * @param bootstrapServers Kafka nodes ({@code host:port}) for the first connection.
-     * @param replicationFactor Replicas of each topic. A message is acknowledged once at least two have it, or the only one.
+     * @param replicationFactor Replicas of each topic. A message is acknowledged once at least two have it, or the only
+     *     one.
      * @param sslBundle Name of a Spring SSL bundle ({@code spring.ssl.bundle.*}). Enables TLS.
      * @param pluginDir Directory of jar files with classes for the Kafka client, such as a login module.
-     * @param topicSettings Settings of new topics, such as {@code segment.bytes}. The value {@code default} leaves a setting to the
-     *     cluster. Values that could lose messages are refused.
-     * @param properties Kafka client properties, such as {@code sasl.mechanism}. Treated as secrets. Those that delivery guarantees
-     *     depend on are refused.
+     * @param topicSettings Settings of new topics, such as {@code segment.bytes}. The value {@code default} leaves a
+     *     setting to the cluster. Values that could lose messages are refused.
+     * @param properties Kafka client properties, such as {@code sasl.mechanism}. Treated as secrets. Those that
+     *     delivery guarantees depend on are refused.
      */
     public record Kafka(
             @DefaultValue List<ServerAddress> bootstrapServers,

@@ -12,9 +12,11 @@ import org.springframework.boot.context.properties.bind.Name;
 /**
  * Monitoring of other sites through their status messages.
  *
- * @param source Broker to which the sites publish their status: the name of a remote, or {@code local}. Unset disables the fleet view.
+ * @param source Broker to which the sites publish their status: the name of a remote, or {@code local}. Unset disables
+ *     the fleet view.
  * @param topic Filter that matches the sites' {@code notify.topic}. The levels matched by {@code +} are a site's name.
- * @param staleAfter Seconds without a report after which an online site is stale. Keep it above the sites' {@code notify.interval_s}.
+ * @param staleAfter Seconds without a report after which an online site is stale. Keep it above the sites'
+ *     {@code notify.interval_s}.
  * @param maxSites Maximum number of sites. Reports of further sites are skipped and counted.
  */
 public record FleetSettings(

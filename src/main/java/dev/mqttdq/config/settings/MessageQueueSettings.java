@@ -18,21 +18,25 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param name its key in {@code queues.declare}, or the name it was created with
  * @param topicFilter Topic filter of the messages to store. Cannot be changed.
  * @param lastValue Whether a new message replaces the unconsumed one with the same key. Cannot be changed.
- * @param keyExpression Expression for a message's key in a last-value queue. If {@code from_property} is set, the default is {@code
- *     message.from}.
- * @param priorityExpression Expression for a message's priority, 0 to 9. Higher priorities are dispatched first. The default priority is 0.
+ * @param keyExpression Expression for a message's key in a last-value queue. If {@code from_property} is set, the
+ *     default is {@code message.from}.
+ * @param priorityExpression Expression for a message's priority, 0 to 9. Higher priorities are dispatched first. The
+ *     default priority is 0.
  * @param retention Messages older than this are dropped.
  * @param dispatchStrategy How to choose among consumers with free capacity.
- * @param topicForm Topic of deliveries: {@code original}, or {@code queue} to match the {@code $queue/…} subscription, for clients that
- *     select a callback by topic.
+ * @param topicForm Topic of deliveries: {@code original}, or {@code queue} to match the {@code $queue/…} subscription,
+ *     for clients that select a callback by topic.
  * @param maxMessages Maximum number of messages, or {@code infinity}. At the limit, the oldest are dropped.
  * @param maxMessageBytes Maximum total size of messages, or {@code infinity}. At the limit, the oldest are dropped.
  * @param consumerMaxInflight Maximum unacknowledged messages per consumer, capped by its Receive Maximum.
- * @param redispatchInterval Delay before a rejected message is retried if no other consumer is available. Doubles up to 30 s.
+ * @param redispatchInterval Delay before a rejected message is retried if no other consumer is available. Doubles up to
+ *     30 s.
  * @param ackTimeout Time after which an unacknowledged message is redelivered. 0 disables the timeout.
  * @param maxDeliveries Failed attempts before a message is dead-lettered. -1 means unlimited.
- * @param deadLetterQueue Queue that receives dead letters. If it is unset or unavailable, they are kept with this queue.
- * @param deadLetterLimits Whether messages removed by {@code limits} or {@code data_retention_period} are dead-lettered.
+ * @param deadLetterQueue Queue that receives dead letters. If it is unset or unavailable, they are kept with this
+ *     queue.
+ * @param deadLetterLimits Whether messages removed by {@code limits} or {@code data_retention_period} are
+ *     dead-lettered.
  * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
  * @param renamedFrom Former name of this queue, whose messages and subscriptions it takes over.
  * @param source Where messages come from: {@code local}, {@code listener}, or a name in <code>remotes</code>. Unset:

@@ -17,10 +17,12 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.bind.Name;
 
 /**
- * The settings of message queues: the {@link Options} that the REST API can change at runtime, the listener, and the declared queues.
+ * The settings of message queues: the {@link Options} that the REST API can change at runtime, the listener, and the
+ * declared queues.
  *
  * @param fromProperty User property in which the source passes the publisher's client ID ({@code message.from}).
- * @param usernameProperty User property in which the source passes the publisher's user name ({@code message.headers.username}).
+ * @param usernameProperty User property in which the source passes the publisher's user name
+ *     ({@code message.headers.username}).
  * @param declared by name, sorted
  * @param defaults the configuration's top-level setting
  * @param untyped the declared queues that are regular only by default; an existing last-value queue keeps its type
@@ -74,7 +76,8 @@ public record MessageQueuesSettings(
      * @param enable Whether message queues are enabled. {@code auto} enables them once a queue exists.
      * @param maxQueueCount Maximum number of queues, including declared ones.
      * @param gcInterval Interval between cleanups of deleted queues and unused sessions.
-     * @param findQueueRetryInterval Accepted for compatibility and ignored. Subscriptions attach as soon as their queue exists.
+     * @param findQueueRetryInterval Accepted for compatibility and ignored. Subscriptions attach as soon as their queue
+     *     exists.
      */
     public record Options(
             @DefaultValue("auto") Switch enable,
@@ -105,8 +108,8 @@ public record MessageQueuesSettings(
      *
      * @param enabled Whether clients can connect. {@code auto} opens the port once a queue exists, or a bridge has
      *     {@code source = listener}.
-     * @param address IP address or host name to listen on, for all ports. Empty selects all interfaces. In a cluster, the peers must be
-     *     able to reach it.
+     * @param address IP address or host name to listen on, for all ports. Empty selects all interfaces. In a cluster,
+     *     the peers must be able to reach it.
      * @param port TCP port. 0 picks a free port.
      * @param wsPort Port for MQTT over WebSocket, at any path. It uses TLS if that is enabled. 0 disables it.
      * @param allowAnonymous Whether clients can connect without a user name. If there are no users, a client that

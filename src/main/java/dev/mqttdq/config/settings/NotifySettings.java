@@ -17,10 +17,13 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param at Brokers to publish to: names of remotes, or {@code local}. Empty disables status messages.
  * @param interval Seconds between status messages if nothing changes.
  * @param keepReport Whether each report is also retained on {@code <topic>/report}, where the will does not replace it.
- * @param stateTopic Topic of a retained message that says only whether this instance is connected, like mosquitto's {@code
- *     notification_topic}; <code>${node}</code> is replaced. It takes one more connection to each broker. Unset disables it.
- * @param statePayload Payloads on {@code state_topic}: {@code digits} for 1 and 0, or {@code words} for online and offline.
- * @param stateRemote A remote that {@code state_topic} follows: the state is offline while no bridge is connected to it.
+ * @param stateTopic Topic of a retained message that says only whether this instance is connected, like mosquitto's
+ *     {@code notification_topic}; <code>${node}</code> is replaced. It takes one more connection to each broker. Unset
+ *     disables it.
+ * @param statePayload Payloads on {@code state_topic}: {@code digits} for 1 and 0, or {@code words} for online and
+ *     offline.
+ * @param stateRemote A remote that {@code state_topic} follows: the state is offline while no bridge is connected to
+ *     it.
  */
 public record NotifySettings(
         @DefaultValue("mqtt-dq/${node}")

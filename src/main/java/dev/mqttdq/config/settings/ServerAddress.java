@@ -11,10 +11,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The address of a broker. Equality uses only host and port.
  *
- * @param host a name, an IPv4 address or an IPv6 address without brackets; never resolved here; empty if it comes from a variable that is
- *     not set
+ * @param host a name, an IPv4 address or an IPv6 address without brackets; never resolved here; empty if it comes from
+ *     a variable that is not set
  * @param port 1 to 65535, or 0 if the default has not been filled in yet
- * @param variable the reference that is displayed instead, if the address came from a variable: <code>${EMQXDQ_NAME}</code>
+ * @param variable the reference that is displayed instead, if the address came from a variable:
+ *     <code>${EMQXDQ_NAME}</code>
  */
 public record ServerAddress(String host, int port, @Nullable String variable) {
 

@@ -8,15 +8,17 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * The TLS settings of a connection.
  *
  * @param enable Whether to use TLS.
- * @param verify {@code verify_peer} validates the certificate chain, validity period and host name. {@code verify_none} validates nothing.
+ * @param verify {@code verify_peer} validates the certificate chain, validity period and host name. {@code verify_none}
+ *     validates nothing.
  * @param sni TLS server name (SNI). Defaults to the broker's host; {@code disable} sends none.
  * @param cacertfile PEM file of trusted CA certificates. Defaults to the JVM's trust store.
  * @param certfile PEM file of the client's certificate chain. Needs {@code ssl.keyfile}.
  * @param keyfile PEM file of the client's private key. Needs {@code ssl.certfile}.
  * @param alpn ALPN protocol name to request in the TLS handshake.
  * @param cacertdir Directory of PEM files with trusted CA certificates, in addition to {@code ssl.cacertfile}.
- * @param bundle Name of a Spring SSL bundle with the client's key, for PKCS#12, encrypted keys and PKCS#11. Its trust store is used
- *     unless {@code ssl.cacertfile} or {@code ssl.cacertdir} is set. Replaces {@code ssl.certfile} and {@code ssl.keyfile}.
+ * @param bundle Name of a Spring SSL bundle with the client's key, for PKCS#12, encrypted keys and PKCS#11. Its trust
+ *     store is used unless {@code ssl.cacertfile} or {@code ssl.cacertdir} is set. Replaces {@code ssl.certfile} and
+ *     {@code ssl.keyfile}.
  */
 public record SslSettings(
         @DefaultValue("false") boolean enable,

@@ -15,18 +15,19 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     {@code <base_dir>/<bridge>/<index>}.
  * @param segBytes Maximum size of a segment file. Alias: {@code queue_seg_bytes}.
  * @param maxTotalBytes Maximum size of each partition. At the limit, {@code when_full} applies.
- * @param whenFull {@code drop_oldest} drops the oldest messages of a full partition ({@code overflow}). {@code wait} keeps
- *     them, and withholds acknowledgements until there is room. It needs {@code source = listener}.
+ * @param whenFull {@code drop_oldest} drops the oldest messages of a full partition ({@code overflow}). {@code wait}
+ *     keeps them, and withholds acknowledgements until there is room. It needs {@code source = listener}.
  * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
  * @param keep {@code latest} keeps only the newest queued message per topic, and counts the others as {@code replaced}.
  * @param maxAge Messages older than this are dropped ({@code too_old}). 0 means no limit.
  * @param storeQos0 If {@code false}, QoS 0 messages that arrive while the remote is disconnected are dropped
  *     ({@code offline}).
- * @param sync {@code always} fsyncs each batch before acknowledging it. {@code os} leaves flushing to the operating system.
- * @param commitInterval Collects received messages for up to this long and stores them with one fsync, which reduces flash wear.
- *     Their acknowledgement and delivery wait as well. At most 10 s; 0 stores each message at once.
- * @param keepDelivered Keeps delivered messages this long for a replay, in the space that the backlog does not need. 0 keeps none,
- *     and deletes those that are kept.
+ * @param sync {@code always} fsyncs each batch before acknowledging it. {@code os} leaves flushing to the operating
+ *     system.
+ * @param commitInterval Collects received messages for up to this long and stores them with one fsync, which reduces
+ *     flash wear. Their acknowledgement and delivery wait as well. At most 10 s; 0 stores each message at once.
+ * @param keepDelivered Keeps delivered messages this long for a replay, in the space that the backlog does not need. 0
+ *     keeps none, and deletes those that are kept.
  */
 public record StorageSettings(
         @DefaultValue("emqx_bridge_mqtt_dq") Path baseDir,

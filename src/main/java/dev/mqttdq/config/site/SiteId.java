@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The random part of the default client IDs, stored in the data directory. The host name would not do: gateways often share one,
- * and containers change theirs. The file is {@code #version=1} and the ID, on two lines; disk format 4 has only the ID.
+ * The random part of the default client IDs, stored in the data directory. The host name would not do: gateways often
+ * share one, and containers change theirs. The file is {@code #version=1} and the ID, on two lines; disk format 4 has
+ * only the ID.
  *
  * <p>Thread-safe.
  */

@@ -20,8 +20,8 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 
 /**
- * Parses a configuration file as HOCON (which includes JSON) or YAML 1.1. A known file extension selects the format; any other text is
- * tried as HOCON first, then as YAML.
+ * Parses a configuration file as HOCON (which includes JSON) or YAML 1.1. A known file extension selects the format;
+ * any other text is tried as HOCON first, then as YAML.
  */
 public final class ConfigFileFormats {
 
@@ -49,8 +49,8 @@ public final class ConfigFileFormats {
     private ConfigFileFormats() {}
 
     /**
-     * Parses a text into maps, lists, strings, numbers, booleans and nulls. Only the format's own references within the text are
-     * substituted.
+     * Parses a text into maps, lists, strings, numbers, booleans and nulls. Only the format's own references within the
+     * text are substituted.
      *
      * @throws InvalidConfigurationException if the text cannot be parsed
      */
@@ -168,7 +168,10 @@ public final class ConfigFileFormats {
         }
     }
 
-    /** Counts the values, and rejects a tree that is cyclic or that references have made too large: a later traversal would not finish. */
+    /**
+     * Counts the values, and rejects a tree that is cyclic or that references have made too large: a later traversal
+     * would not finish.
+     */
     private static int count(@Nullable Object value, int depth, int before) {
         Map<?, ?> map = value instanceof Map<?, ?> itself ? itself : Map.of();
         int count = before + 1;

@@ -10,9 +10,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the newest version of a ConfigMap that arrives both through the API and, up to minutes later, through a mount. The API
- * wins while it is reachable. A mount has no version number, so this class remembers which contents are outdated, and stores
- * them with the last good configuration for the next start. Thread-safe.
+ * Chooses the newest version of a ConfigMap that arrives both through the API and, up to minutes later, through a
+ * mount. The API wins while it is reachable. A mount has no version number, so this class remembers which contents are
+ * outdated, and stores them with the last good configuration for the next start. Thread-safe.
  */
 public final class ConfigMapVersions {
 
@@ -54,7 +54,10 @@ public final class ConfigMapVersions {
         return Optional.ofNullable(lastGood);
     }
 
-    /** The version to start from if the newest is invalid. If even the last good one has become invalid, that is the mount. */
+    /**
+     * The version to start from if the newest is invalid. If even the last good one has become invalid, that is the
+     * mount.
+     */
     public synchronized ConfigMapSnapshot fallback() {
         return lastGood == null || lastGood.equals(newest) ? ConfigMapSnapshot.ofMount(file) : lastGood;
     }

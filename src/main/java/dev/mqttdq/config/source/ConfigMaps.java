@@ -10,8 +10,8 @@ import org.springframework.core.env.CompositePropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
- * Tracks the ConfigMap among the property sources. If it disappears, its last content stays active, because that is no request to remove
- * its bridges. Spring Cloud does not distinguish a missing ConfigMap from an empty or unreadable one.
+ * Tracks the ConfigMap among the property sources. If it disappears, its last content stays active, because that is no
+ * request to remove its bridges. Spring Cloud does not distinguish a missing ConfigMap from an empty or unreadable one.
  *
  * <p>Thread-safe.
  */

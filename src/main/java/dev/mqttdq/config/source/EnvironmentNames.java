@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.env.EnumerablePropertySource;
 
 /**
- * Maps environment variables, whose names have no dots, dashes or case, to settings: {@code MQTT_DQ_BRIDGES_TO_CLOUD_POOL_SIZE} means
- * {@code pool_size} of the bridge {@code to-cloud}, if that bridge exists.
+ * Maps environment variables, whose names have no dots, dashes or case, to settings:
+ * {@code MQTT_DQ_BRIDGES_TO_CLOUD_POOL_SIZE} means {@code pool_size} of the bridge {@code to-cloud}, if that bridge
+ * exists.
  *
  * <p>A variable that matches no setting is only a warning, because others also write to the environment.
  */

@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds assignments in valid HOCON that lose or distort a value. The library's tree shows neither replaced values nor quoting, so this
- * reads the text. Warnings never quote a value, which may be a secret.
+ * Finds assignments in valid HOCON that lose or distort a value. The library's tree shows neither replaced values nor
+ * quoting, so this reads the text. Warnings never quote a value, which may be a secret.
  */
 final class HoconAssignments {
 
@@ -27,7 +27,10 @@ final class HoconAssignments {
     /** All tokens so far except separators, to compare the blocks in lists. */
     private final StringBuilder consumed = new StringBuilder();
 
-    /** The assignments of lists of blocks, by their full path. Replacing a list of blocks, such as ACL rules, loses them however its key is written. */
+    /**
+     * The assignments of lists of blocks, by their full path. Replacing a list of blocks, such as ACL rules, loses them
+     * however its key is written.
+     */
     private final Map<String, Assignment> listsOfBlocks = new HashMap<>();
 
     /** Empty at the end of the text. */
@@ -36,8 +39,8 @@ final class HoconAssignments {
     private int line = 1;
 
     /**
-     * Keys count as they are written, so {@code a.b = 2} after <code>a { b = 1 }</code> is not a repetition: that is how HOCON overrides
-     * a value on purpose.
+     * Keys count as they are written, so {@code a.b = 2} after <code>a { b = 1 }</code> is not a repetition: that is
+     * how HOCON overrides a value on purpose.
      */
     private static final class Block {
         final Map<String, Block> blocks = new HashMap<>();

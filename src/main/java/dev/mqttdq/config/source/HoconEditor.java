@@ -22,8 +22,8 @@ public final class HoconEditor {
     private HoconEditor() {}
 
     /**
-     * Returns the text edited towards the wanted tree, or empty if it cannot be edited. Substitutions can carry an edit to other
-     * values, so the caller must verify the result.
+     * Returns the text edited towards the wanted tree, or empty if it cannot be edited. Substitutions can carry an edit
+     * to other values, so the caller must verify the result.
      */
     public static Optional<String> edit(String written, Map<String, Object> wanted) {
         String text = HoconFormat.withLineFeeds(written);

@@ -18,7 +18,9 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses HOCON without includes and without the process's environment, so that a text has the same meaning everywhere. */
+/**
+ * Parses HOCON without includes and without the process's environment, so that a text has the same meaning everywhere.
+ */
 final class HoconFormat {
 
     /** Only the main file is watched, and a text submitted over the network must not read files or open URLs. */
@@ -43,8 +45,8 @@ final class HoconFormat {
     private HoconFormat() {}
 
     /**
-     * HOCON ends lines only at LF, so in a text with CR line ends the first comment would hide all the rest. A text that has LF line
-     * ends keeps its meaning; a final LF, as some tools append, does not count.
+     * HOCON ends lines only at LF, so in a text with CR line ends the first comment would hide all the rest. A text
+     * that has LF line ends keeps its meaning; a final LF, as some tools append, does not count.
      */
     static String withLineFeeds(String text) {
         return text.stripTrailing().indexOf('\n') < 0

@@ -6,7 +6,10 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds valid HOCON that probably does not mean what its author intended. Warnings never quote a value, which may be a secret. */
+/**
+ * Finds valid HOCON that probably does not mean what its author intended. Warnings never quote a value, which may be a
+ * secret.
+ */
 final class HoconWarnings {
 
     private static final int MAX_WARNINGS = 100;

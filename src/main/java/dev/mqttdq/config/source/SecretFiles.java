@@ -9,8 +9,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up environment variables, with files as a fallback for secrets that would be too exposed in the environment. The value of an unset
- * variable is the file of that name in the directory {@code MQTT_DQ_SECRETS_DIR}, without a trailing newline.
+ * Looks up environment variables, with files as a fallback for secrets that would be too exposed in the environment.
+ * The value of an unset variable is the file of that name in the directory {@code MQTT_DQ_SECRETS_DIR}, without a
+ * trailing newline.
  */
 public final class SecretFiles {
 

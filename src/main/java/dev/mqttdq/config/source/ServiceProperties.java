@@ -79,8 +79,8 @@ public record ServiceProperties(
             @DefaultValue("60s") Duration drainTimeout) {}
 
     /**
-     * Reads the properties for code that runs before the application context. An invalid value gets its default here, because loading the
-     * configuration reports it together with all other problems.
+     * Reads the properties for code that runs before the application context. An invalid value gets its default here,
+     * because loading the configuration reports it together with all other problems.
      */
     public static ServiceProperties of(ConfigurableEnvironment environment) {
         return bind(environment.getPropertySources(), new Findings());

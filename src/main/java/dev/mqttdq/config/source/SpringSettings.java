@@ -19,8 +19,9 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
- * Reads the settings below {@code mqtt-dq} directly from the property sources of a Spring environment. Placeholders are not resolved, so
- * <code>${topic}</code> stays literal whatever variables the process has, and bridge names are not normalized.
+ * Reads the settings below {@code mqtt-dq} directly from the property sources of a Spring environment. Placeholders are
+ * not resolved, so <code>${topic}</code> stays literal whatever variables the process has, and bridge names are not
+ * normalized.
  */
 public final class SpringSettings {
 

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Computes an upper bound for the length of a HOCON text before its substitutions are resolved. The library has no limits: a few hundred
- * bytes can expand beyond any heap, or take hours to resolve. For a single use.
+ * Computes an upper bound for the length of a HOCON text before its substitutions are resolved. The library has no
+ * limits: a few hundred bytes can expand beyond any heap, or take hours to resolve. For a single use.
  */
 final class Substitutions {
 
@@ -30,7 +30,9 @@ final class Substitutions {
 
     private static final String QUOTED = "\"[^\"\\\\]*+(?:\\\\.[^\"\\\\]*+)*+\"";
 
-    /** The relevant tokens of an unresolved value, which the library renders as JSON with embedded <code>${…}</code>. */
+    /**
+     * The relevant tokens of an unresolved value, which the library renders as JSON with embedded <code>${…}</code>.
+     */
     private static final Pattern TOKEN =
             Pattern.compile(QUOTED + "|\\$\\{\\??((?:" + QUOTED + "|[^}\"]++)++)}|[\\[{}\\],]");
 

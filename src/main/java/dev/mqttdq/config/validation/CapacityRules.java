@@ -5,7 +5,10 @@ import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.MemoryBudget;
 
-/** Rejects a configuration that would exhaust the heap or a shared in-flight window, before it stalls the bridges that already run. */
+/**
+ * Rejects a configuration that would exhaust the heap or a shared in-flight window, before it stalls the bridges that
+ * already run.
+ */
 final class CapacityRules {
 
     /** A partition holds several files open, and a connection a socket: no heap makes more of them work. */
@@ -36,7 +39,10 @@ final class CapacityRules {
         }
     }
 
-    /** A session is acknowledged in order, so one bridge's delay would fill the in-flight window with the messages of the others. */
+    /**
+     * A session is acknowledged in order, so one bridge's delay would fill the in-flight window with the messages of
+     * the others.
+     */
     private static void checkCommitInterval(BridgeSettings bridge, Configuration configuration, Findings findings) {
         if (bridge.queue().commitInterval().isZero() || bridge.source().link().clientid() == null) {
             return;

@@ -275,8 +275,8 @@ public final class ConfigurationRules {
     }
 
     /**
-     * Rejects queue directories that are equal or nested, because purging one would delete the other. Names are compared
-     * case-insensitively, as some file systems do.
+     * Rejects queue directories that are equal or nested, because purging one would delete the other. Names are
+     * compared case-insensitively, as some file systems do.
      */
     private void refuseSharedDirectories() {
         Map<Path, String> owners = new HashMap<>();

@@ -35,7 +35,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 import org.springframework.boot.ssl.pem.PemContent;
 
-/** Loads the certificate, key and password files of a configuration. Failures are warnings, because the files can be provided later. */
+/**
+ * Loads the certificate, key and password files of a configuration. Failures are warnings, because the files can be
+ * provided later.
+ */
 public final class CredentialFiles {
 
     public static final String IGNORED_REVOCATIONS = Listener.KEY

@@ -21,7 +21,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/** Warns of settings that have no effect without another. A rule names a whole group if it can, so that a new member inherits it. */
+/**
+ * Warns of settings that have no effect without another. A rule names a whole group if it can, so that a new member
+ * inherits it.
+ */
 final class IneffectiveSettings {
 
     private static final Settings<BridgeSettings> BRIDGE = new Settings<>(BridgeSettings.class);

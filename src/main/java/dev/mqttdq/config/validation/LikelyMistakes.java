@@ -109,7 +109,9 @@ public final class LikelyMistakes {
         }
     }
 
-    /** A comma can be meant, as in coordinates. It is suspect before a space, or if both of its sides look like topics. */
+    /**
+     * A comma can be meant, as in coordinates. It is suspect before a space, or if both of its sides look like topics.
+     */
     private static boolean isCommaList(String filter) {
         return filter.contains(", ") || COMMA_BETWEEN_TOPICS.matcher(filter).find();
     }

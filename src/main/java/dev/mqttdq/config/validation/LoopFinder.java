@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Finds forwarding loops: chains of bridges in which each receives what the previous one publishes, back to the first. Topics are traced
- * through filters, exclusions, prefixes and templates; a bridge with a hop limit or a site name breaks a loop. Forwarding between brokers
- * outside the configuration is not visible here.
+ * Finds forwarding loops: chains of bridges in which each receives what the previous one publishes, back to the first.
+ * Topics are traced through filters, exclusions, prefixes and templates; a bridge with a hop limit or a site name
+ * breaks a loop. Forwarding between brokers outside the configuration is not visible here.
  */
 final class LoopFinder {
 

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A set of topics, such as the output of a template for all topics of a filter. Its levels are those of a filter, except that {@code #} may
- * appear at any position and matches any number of levels.
+ * A set of topics, such as the output of a template for all topics of a filter. Its levels are those of a filter,
+ * except that {@code #} may appear at any position and matches any number of levels.
  */
 record TopicPattern(List<String> levels) {
 
@@ -28,7 +28,10 @@ record TopicPattern(List<String> levels) {
                 : new TopicPattern(List.of(filter.value().split("/", -1)));
     }
 
-    /** Truncates a long pattern with a wildcard, so that the search terminates even if topics grow on each pass through a loop. */
+    /**
+     * Truncates a long pattern with a wildcard, so that the search terminates even if topics grow on each pass through
+     * a loop.
+     */
     private static TopicPattern of(List<String> levels, int longest) {
         return levels.size() <= longest
                 ? new TopicPattern(levels)

@@ -40,7 +40,10 @@ public record CertificateExpiry(String section, Role role, String subject, Insta
                 certificate.getNotAfter().toInstant());
     }
 
-    /** True in the last 30 days, but only in the last quarter of the validity, because short-lived certificates are renewed late. */
+    /**
+     * True in the last 30 days, but only in the last quarter of the validity, because short-lived certificates are
+     * renewed late.
+     */
     public boolean isNear(Instant now) {
         Duration quarter = Duration.between(notBefore, notAfter).dividedBy(4);
         return now.isAfter(notAfter.minus(quarter.compareTo(NOTICE) < 0 ? quarter : NOTICE));

@@ -1,8 +1,8 @@
 package dev.mqttdq.config.value;
 
 /**
- * Divides the heap of the process. Message buffers take fixed fractions, however many bridges and queues share them; the rest must
- * hold the service itself and the bookkeeping of each configured object.
+ * Divides the heap of the process. Message buffers take fixed fractions, however many bridges and queues share them;
+ * the rest must hold the service itself and the bookkeeping of each configured object.
  */
 public record MemoryBudget(long heapBytes) {
 
@@ -50,12 +50,17 @@ public record MemoryBudget(long heapBytes) {
         return (int) Math.max(2, heapBytes / (128 * MEGABYTE));
     }
 
-    /** How many gaps between delivered messages a partition may track for rejected topics; each takes about 72 bytes. */
+    /**
+     * How many gaps between delivered messages a partition may track for rejected topics; each takes about 72 bytes.
+     */
     public int settlementGaps() {
         return (int) Math.min(500_000, Math.max(50_000, heapBytes / 16 / 72));
     }
 
-    /** How many keys the last-value queues and the bridges with {@code keep = latest} may index together; each takes about 112 bytes. */
+    /**
+     * How many keys the last-value queues and the bridges with {@code keep = latest} may index together; each takes
+     * about 112 bytes.
+     */
     public long indexedKeys() {
         return heapBytes / 4 / 112;
     }
@@ -65,7 +70,10 @@ public record MemoryBudget(long heapBytes) {
         return (int) Math.max(4, heapBytes / 8 / (2 * MEGABYTE));
     }
 
-    /** The bytes for one Prometheus scrape of the fleet's sites. A scrape takes about four times its size, and several can run at once. */
+    /**
+     * The bytes for one Prometheus scrape of the fleet's sites. A scrape takes about four times its size, and several
+     * can run at once.
+     */
     public long fleetBytes() {
         return heapBytes / 16;
     }

@@ -5,7 +5,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Recognizes secrets by their content, in settings whose type does not declare one. A false positive only hides a value. */
+/**
+ * Recognizes secrets by their content, in settings whose type does not declare one. A false positive only hides a
+ * value.
+ */
 public final class SecretText {
 
     /** A mask that is also a valid URL path, so that a masked configuration can be written back. */
@@ -21,7 +24,9 @@ public final class SecretText {
     private static final Pattern PARAMETER =
             Pattern.compile("(?i)[?&;][^?&;=]{0,64}(token|sig|key|pass|secret|credential)[^?&;=]{0,64}=");
 
-    /** Short words with at most one digit each, such as {@code /mqtt}, {@code /v1/ws} and {@code /$iothub/websocket}. */
+    /**
+     * Short words with at most one digit each, such as {@code /mqtt}, {@code /v1/ws} and {@code /$iothub/websocket}.
+     */
     private static final Pattern PLAIN_SEGMENT = Pattern.compile("[$a-z._-]{0,15}\\d?");
 
     private static final Pattern URL_PATH = Pattern.compile("(?s)(.*?://(?:[^@]*@)?[^/?]*)([/?].*)");

@@ -83,7 +83,8 @@ public final class TimeSyntax {
     /**
      * Parses an ISO 8601 time, a date, which means its start, or a duration, which means an age.
      *
-     * @param zone of a time without an offset and of a date; null if the writer's zone is unknown, which rules those out
+     * @param zone of a time without an offset and of a date; null if the writer's zone is unknown, which rules those
+     *     out
      * @throws IllegalArgumentException with the requirement, as a phrase that follows the name of the option
      */
     public static Instant time(String text, Instant now, @Nullable ZoneId zone) {

@@ -28,9 +28,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the messages of all partitions, and packs them when a batch is full or its oldest message has waited for {@code
- * batch.max_delay}. The compressed size is estimated from the previous batch, and a batch that turns out too large is packed again.
- * Belongs to the connector's loop.
+ * Collects the messages of all partitions, and packs them when a batch is full or its oldest message has waited for
+ * {@code batch.max_delay}. The compressed size is estimated from the previous batch, and a batch that turns out too
+ * large is packed again. Belongs to the connector's loop.
  */
 final class BatchPacker {
 
@@ -156,8 +156,8 @@ final class BatchPacker {
     }
 
     /**
-     * An overflow cannot drop the messages that the sender holds. If those that wait for a receipt could fill their partition, it would
-     * drop the newest messages instead.
+     * An overflow cannot drop the messages that the sender holds. If those that wait for a receipt could fill their
+     * partition, it would drop the newest messages instead.
      */
     private long maxHeldWeight() {
         BridgeSettings current = settings.get();
@@ -225,7 +225,8 @@ final class BatchPacker {
     }
 
     /**
-     * Packs the next batch, and takes its messages from the cursors. Null if the first messages had to be dropped instead.
+     * Packs the next batch, and takes its messages from the cursors. Null if the first messages had to be dropped
+     * instead.
      *
      * @param maxBytes only a batch of one message exceeds it
      * @param maxPayload the remote's limit, which no batch exceeds
@@ -304,7 +305,10 @@ final class BatchPacker {
         return shares.stream().filter(share -> !share.stored.isEmpty()).toList();
     }
 
-    /** Expired messages go at once, so that they do not cut batches short. Any other becomes a dead letter when it is the first. */
+    /**
+     * Expired messages go at once, so that they do not cut batches short. Any other becomes a dead letter when it is
+     * the first.
+     */
     private void dropUndeliverable(StreamCursor cursor, long nowMillis) {
         BridgeSettings current = settings.get();
         cursor.removeIf(stored -> {

@@ -7,9 +7,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out why the remote refuses batches. It cannot see inside one, so the only fault of a message is its size. Batches are halved
- * until one is accepted or holds a single message. A hang-up on that message parks its partition, under
- * the {@link HangUpEvidence}. Belongs to the connector's loop.
+ * Finds out why the remote refuses batches. It cannot see inside one, so the only fault of a message is its size.
+ * Batches are halved until one is accepted or holds a single message. A hang-up on that message parks its partition,
+ * under the {@link HangUpEvidence}. Belongs to the connector's loop.
  */
 final class BatchRefusals {
 
@@ -152,7 +152,9 @@ final class BatchRefusals {
         narrow(batch);
     }
 
-    /** Returns the count. An accepted batch resets it only if the remote is known to accept the size that failed now. */
+    /**
+     * Returns the count. An accepted batch resets it only if the remote is known to accept the size that failed now.
+     */
     int countClose(int largestInflightBytes) {
         if (acceptedSinceClose && largestInflightBytes * SIMILAR_SIZE <= largestAcceptedBytes) {
             closes = 0;
@@ -161,7 +163,10 @@ final class BatchRefusals {
         return ++closes;
     }
 
-    /** This batch was the oldest in flight at a suspicious close. It is first resent alone, because a later one may be the cause. */
+    /**
+     * This batch was the oldest in flight at a suspicious close. It is first resent alone, because a later one may be
+     * the cause.
+     */
     void suspected(BatchPacker.Packed batch) {
         if (failuresInARow++ > 0) {
             narrow(batch);

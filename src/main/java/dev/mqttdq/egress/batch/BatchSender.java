@@ -32,9 +32,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the messages of all partitions in compressed batches. A batch is settled when the broker has accepted it or, with {@code
- * batch.receipts}, when the receiver has confirmed it, and never before an earlier batch. After any failure, all unsettled messages are
- * read and packed again; the receiver discards those that it already has.
+ * Sends the messages of all partitions in compressed batches. A batch is settled when the broker has accepted it or,
+ * with {@code batch.receipts}, when the receiver has confirmed it, and never before an earlier batch. After any
+ * failure, all unsettled messages are read and packed again; the receiver discards those that it already has.
  */
 public final class BatchSender extends Sender<BatchDelivery> {
 
@@ -62,10 +62,15 @@ public final class BatchSender extends Sender<BatchDelivery> {
     /** The batches up to this number were settled or requeued by the last rewind. */
     private long rewoundAt;
 
-    /** Starts again from one after a gap and grows with each settled batch, because a full receiver discards the excess. */
+    /**
+     * Starts again from one after a gap and grows with each settled batch, because a full receiver discards the excess.
+     */
     private int maxUnsettled = MAX_UNSETTLED;
 
-    /** The same for the size of a batch, after the receiver was full. It doubles with each settled batch, before their number grows. */
+    /**
+     * The same for the size of a batch, after the receiver was full. It doubles with each settled batch, before their
+     * number grows.
+     */
     private long maxBytesAfterFull = Long.MAX_VALUE;
 
     private @Nullable DeliveryProblem rejection;

@@ -3,9 +3,9 @@ package dev.mqttdq.egress.batch;
 import java.time.Duration;
 
 /**
- * Finds the size limit of a broker that acknowledges a large batch and drops it. After a missing receipt, batches start with one message
- * and double with each receipt. If one is then lost that is larger than all confirmed ones, the largest of those is the limit for a while.
- * Belongs to the connector's loop.
+ * Finds the size limit of a broker that acknowledges a large batch and drops it. After a missing receipt, batches start
+ * with one message and double with each receipt. If one is then lost that is larger than all confirmed ones, the
+ * largest of those is the limit for a while. Belongs to the connector's loop.
  */
 final class BatchSizeSearch {
 

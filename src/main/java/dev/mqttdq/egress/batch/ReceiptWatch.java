@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The subscription to a sender's receipts, and the back-off while they fail to come. Belongs to the connector's loop. */
+/**
+ * The subscription to a sender's receipts, and the back-off while they fail to come. Belongs to the connector's loop.
+ */
 final class ReceiptWatch {
 
     private static final Logger log = LoggerFactory.getLogger(ReceiptWatch.class);

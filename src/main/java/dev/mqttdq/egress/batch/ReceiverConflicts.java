@@ -12,9 +12,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that more than one receiver confirms a sender's streams. A receiver that restarts also gets a new ID, and its old receipts may
- * be late. So the evidence is an earlier receiver that confirms messages which were sent after a later one appeared. Belongs to the
- * connector's loop.
+ * Notices that more than one receiver confirms a sender's streams. A receiver that restarts also gets a new ID, and its
+ * old receipts may be late. So the evidence is an earlier receiver that confirms messages which were sent after a later
+ * one appeared. Belongs to the connector's loop.
  */
 final class ReceiverConflicts {
 

@@ -17,8 +17,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position of a batching connector in one partition. Messages leave in offset order and are settled in that order, so that a
- * batch never skips a message that is still queued. Belongs to the connector's loop.
+ * The position of a batching connector in one partition. Messages leave in offset order and are settled in that order,
+ * so that a batch never skips a message that is still queued. Belongs to the connector's loop.
  */
 final class StreamCursor {
 
@@ -48,7 +48,10 @@ final class StreamCursor {
 
     final PartitionFeed feed;
 
-    /** The stream ID of messages that were stored before batching was switched on. It ends with the process, which may duplicate them. */
+    /**
+     * The stream ID of messages that were stored before batching was switched on. It ends with the process, which may
+     * duplicate them.
+     */
     private final String fallbackStream;
 
     private final boolean receipts;
@@ -167,8 +170,9 @@ final class StreamCursor {
     }
 
     /**
-     * The first message that may be sent, or null. A new stream waits until the earlier one is settled, because the receiver knows no
-     * order between streams. All wait for a dead letter to be durable, because the next batch declares its position as dropped.
+     * The first message that may be sent, or null. A new stream waits until the earlier one is settled, because the
+     * receiver knows no order between streams. All wait for a dead letter to be durable, because the next batch
+     * declares its position as dropped.
      */
     @Nullable
     StoredMessage peek() {
@@ -246,8 +250,9 @@ final class StreamCursor {
     }
 
     /**
-     * Records a receipt, and returns whether it confirms more than the earlier ones. It counts only up to the last position sent, or a
-     * wrong receipt would settle future messages. After a restart a correct one can reach further too; those messages are resent.
+     * Records a receipt, and returns whether it confirms more than the earlier ones. It counts only up to the last
+     * position sent, or a wrong receipt would settle future messages. After a restart a correct one can reach further
+     * too; those messages are resent.
      */
     boolean confirm(PositionRange claimed) {
         if (claimed.first() > highestSent) {

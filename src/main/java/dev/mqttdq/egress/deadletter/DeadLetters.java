@@ -19,8 +19,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The undeliverable messages of a bridge or message queue. They stay on disk until they are resent, deleted, or evicted by newer ones.
- * They are as crash-safe as the backlog: a message is always in one of the two, and briefly in both.
+ * The undeliverable messages of a bridge or message queue. They stay on disk until they are resent, deleted, or evicted
+ * by newer ones. They are as crash-safe as the backlog: a message is always in one of the two, and briefly in both.
  *
  * <p>Thread-safe. The partition is opened with the first dead letter.
  */

@@ -13,7 +13,10 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Records the outcome of a connector's messages in the store, the dead letters, the counters and the log. Belongs to its loop. */
+/**
+ * Records the outcome of a connector's messages in the store, the dead letters, the counters and the log. Belongs to
+ * its loop.
+ */
 public final class DeliveryOutcomes {
 
     private static final Logger log = LoggerFactory.getLogger(DeliveryOutcomes.class);

@@ -7,7 +7,10 @@ public record DeliveryProblem(Cause cause, String text) {
 
     /** Instances exchange these by name, so do not rename one. */
     public enum Cause {
-        /** Any other cause, including one that a peer of another release did not send or that this release does not know. */
+        /**
+         * Any other cause, including one that a peer of another release did not send or that this release does not
+         * know.
+         */
         @JsonEnumDefaultValue
         OTHER,
         /** The first connection attempt has not ended. */

@@ -31,11 +31,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics of a partition that wait for a retry, a former partition or {@code topic_interval_ms}, while other topics continue. Only offsets are kept;
- * the messages are read again, in order, when their topic resumes. Belongs to the connector's loop.
+ * The topics of a partition that wait for a retry, a former partition or {@code topic_interval_ms}, while other topics
+ * continue. Only offsets are kept; the messages are read again, in order, when their topic resumes. Belongs to the
+ * connector's loop.
  *
- * <p>A long backlog is not kept even as offsets: its tail is {@linkplain PartitionQueue#defer deferred} to the store, and recalled once
- * the parked messages of the topic are settled.
+ * <p>A long backlog is not kept even as offsets: its tail is {@linkplain PartitionQueue#defer deferred} to the store,
+ * and recalled once the parked messages of the topic are settled.
  */
 final class ParkedTopics {
 
@@ -255,7 +256,8 @@ final class ParkedTopics {
     }
 
     /**
-     * Frees the topics that have only deferred messages left, and has the store dispatch those again. No poll may be open.
+     * Frees the topics that have only deferred messages left, and has the store dispatch those again. No poll may be
+     * open.
      *
      * @param readAhead loses the messages of these topics, which must follow the deferred ones
      */
@@ -293,7 +295,10 @@ final class ParkedTopics {
         fetched = 0;
     }
 
-    /** One topic. It resumes in rounds: a single message first, then batches. A rejection parks the rest of the round again. */
+    /**
+     * One topic. It resumes in rounds: a single message first, then batches. A rejection parks the rest of the round
+     * again.
+     */
     private final class Parked {
 
         private final String topic;

@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
 /**
- * Reads one partition ahead for a connector, and writes settlements back in batches. Messages come out in offset order, except those
- * of {@link ParkedTopics}. The disk is the source of truth: {@link #rewind} discards everything held here.
+ * Reads one partition ahead for a connector, and writes settlements back in batches. Messages come out in offset order,
+ * except those of {@link ParkedTopics}. The disk is the source of truth: {@link #rewind} discards everything held here.
  *
- * <p>{@link ReadAheadMemory} bounds what is read. A poll and a re-read can overlap, and each may exceed the bound by one message.
- * Belongs to the connector's loop.
+ * <p>{@link ReadAheadMemory} bounds what is read. A poll and a re-read can overlap, and each may exceed the bound by
+ * one message. Belongs to the connector's loop.
  */
 public final class PartitionFeed {
 
@@ -74,7 +74,9 @@ public final class PartitionFeed {
     /** The last message that has left the read-ahead since the rewind. */
     private long lastOffset = -1;
 
-    /** True from a rewind with messages until the next read. The store counts them as dispatched until it has rewound. */
+    /**
+     * True from a rewind with messages until the next read. The store counts them as dispatched until it has rewound.
+     */
     private boolean requeued;
 
     private List<FormerPartition> predecessors = List.of();

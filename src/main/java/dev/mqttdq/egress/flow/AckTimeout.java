@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects an overdue acknowledgement. Brokers respond in order, so the clock runs for the oldest message only, and not while that
- * is still in transit. Belongs to the connector's loop.
+ * Detects an overdue acknowledgement. Brokers respond in order, so the clock runs for the oldest message only, and not
+ * while that is still in transit. Belongs to the connector's loop.
  */
 public final class AckTimeout {
 

@@ -4,7 +4,9 @@ import dev.mqttdq.loop.RateLimit;
 import java.time.Duration;
 import java.util.function.Supplier;
 
-/** Applies all limits on one connection's sending, and names the one that is reached. Belongs to the connector's loop. */
+/**
+ * Applies all limits on one connection's sending, and names the one that is reached. Belongs to the connector's loop.
+ */
 public final class FlowControl {
 
     private static final long CREDIT_CHECK = Duration.ofMillis(10).toNanos();

@@ -7,8 +7,8 @@ import java.time.Duration;
 import org.springframework.util.Assert;
 
 /**
- * Limits the unacknowledged messages of one connector. A QoS 0 message takes room only until it is written, although it stays in
- * flight until it is confirmed. Belongs to the connector's loop.
+ * Limits the unacknowledged messages of one connector. A QoS 0 message takes room only until it is written, although it
+ * stays in flight until it is confirmed. Belongs to the connector's loop.
  */
 public final class InflightWindow {
 
@@ -84,7 +84,10 @@ public final class InflightWindow {
                 : Bottleneck.WINDOW;
     }
 
-    /** How many messages to read from a partition at a time. Each read wakes a store thread, so a fast connection reads more than its window. */
+    /**
+     * How many messages to read from a partition at a time. Each read wakes a store thread, so a fast connection reads
+     * more than its window.
+     */
     public int readAhead(long now) {
         long elapsed = now - periodStart;
         if (elapsed >= PERIOD || elapsed < 0) {

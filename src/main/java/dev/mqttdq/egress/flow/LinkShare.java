@@ -5,8 +5,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection's use of a {@link RemoteLink}. It counts per message without locking, and exchanges totals with the link before and
- * after each batch. Belongs to the connector's loop.
+ * One connection's use of a {@link RemoteLink}. It counts per message without locking, and exchanges totals with the
+ * link before and after each batch. Belongs to the connector's loop.
  */
 public final class LinkShare implements AutoCloseable {
 
@@ -21,7 +21,10 @@ public final class LinkShare implements AutoCloseable {
     private long inflightBytes;
     private int retainedInflight;
 
-    /** Follows the allowance at the pace of this connection's own acknowledgements, so that growth does not come as one burst. */
+    /**
+     * Follows the allowance at the pace of this connection's own acknowledgements, so that growth does not come as one
+     * burst.
+     */
     private long pacedWindow = WindowController.INITIAL_BYTES;
 
     private long batchBytes;

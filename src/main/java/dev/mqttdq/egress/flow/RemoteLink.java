@@ -7,9 +7,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Divides the window and the byte rate of one remote among its connections, weighted by priority. Only connections that want more take
- * part, so no capacity is wasted. An idle connection may always send one message: an alarm waits only for the link's own short queue,
- * and no connection has to wake another. Thread-safe; connections call it once per batch.
+ * Divides the window and the byte rate of one remote among its connections, weighted by priority. Only connections that
+ * want more take part, so no capacity is wasted. An idle connection may always send one message: an alarm waits only
+ * for the link's own short queue, and no connection has to wake another. Thread-safe; connections call it once per
+ * batch.
  */
 final class RemoteLink {
 
@@ -167,7 +168,9 @@ final class RemoteLink {
         return Math.min(share, member.inflightBytes + window - total);
     }
 
-    /** Spends the bytes that the cap has allowed since the last call; what one debtor does not need goes to the others. */
+    /**
+     * Spends the bytes that the cap has allowed since the last call; what one debtor does not need goes to the others.
+     */
     private void repay(long now) {
         List<Member> debtors = new ArrayList<>(members);
         debtors.removeIf(member -> member.debt <= 0);

@@ -6,8 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * When each topic was last published, for {@code topic_interval_ms}. Beyond 50,000 topics the oldest entries are evicted, and the next
- * message of such a topic may be sent too early.
+ * When each topic was last published, for {@code topic_interval_ms}. Beyond 50,000 topics the oldest entries are
+ * evicted, and the next message of such a topic may be sent too early.
  *
  * <p>Belongs to the connector's loop.
  */

@@ -3,9 +3,9 @@ package dev.mqttdq.egress.flow;
 import java.time.Duration;
 
 /**
- * Sizes the in-flight window of a link from its delivery rate and minimum round-trip time, in the manner of BBR. The window is twice
- * the bandwidth-delay product, and larger while no queue has formed. It is periodically reduced below the product to measure the
- * round-trip time again. Not thread-safe; times are monotonic nanoseconds.
+ * Sizes the in-flight window of a link from its delivery rate and minimum round-trip time, in the manner of BBR. The
+ * window is twice the bandwidth-delay product, and larger while no queue has formed. It is periodically reduced below
+ * the product to measure the round-trip time again. Not thread-safe; times are monotonic nanoseconds.
  */
 final class WindowController {
 

@@ -8,20 +8,24 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The failed attempts of a partition's messages, by offset. Survives reconnects but not restarts. Messages that were in flight together
- * at repeated closes are <em>suspects</em>, to be sent one at a time. Belongs to the connector's loop.
+ * The failed attempts of a partition's messages, by offset. Survives reconnects but not restarts. Messages that were in
+ * flight together at repeated closes are <em>suspects</em>, to be sent one at a time. Belongs to the connector's loop.
  */
 public final class AttemptHistory {
 
     private static final Failures NONE = new Failures(0, 0, 0);
 
-    /** Brokers process in order, so a poison message is among the first unacknowledged ones. Each costs a round trip. */
+    /**
+     * Brokers process in order, so a poison message is among the first unacknowledged ones. Each costs a round trip.
+     */
     private static final int MAX_SUSPECTS = 32;
 
     private final TreeMap<Long, Failures> byOffset = new TreeMap<>();
     private final TreeSet<Long> suspects = new TreeSet<>();
 
-    /** The hang-ups are kept by topic, because the message that follows or replaces a failing one is likely to fail too. */
+    /**
+     * The hang-ups are kept by topic, because the message that follows or replaces a failing one is likely to fail too.
+     */
     private final Map<String, HangUp> hangUps = new LinkedHashMap<>();
 
     private long readUpTo;

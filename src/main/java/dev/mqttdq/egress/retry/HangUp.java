@@ -37,7 +37,10 @@ public record HangUp(
         }
     }
 
-    /** Creates the entry of a suspect that has to wait for its first lone attempt, because the connect budget is used up. */
+    /**
+     * Creates the entry of a suspect that has to wait for its first lone attempt, because the connect budget is used
+     * up.
+     */
     public static HangUp untested(long offset, String description, long now) {
         return new HangUp(offset, 0, new Evidence(now, 0, 0, 0), now, now, false, description);
     }

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** An asynchronous attempt to publish one message. Its observer must respond to the result with exactly one of the four actions. */
+/**
+ * An asynchronous attempt to publish one message. Its observer must respond to the result with exactly one of the four
+ * actions.
+ */
 public interface PublishAttempt {
 
     /** Attempts that pass through the outbound flow as one message, to share its overhead. */

@@ -10,9 +10,10 @@ import org.springframework.integration.handler.advice.AbstractRequestHandlerAdvi
 import org.springframework.messaging.Message;
 
 /**
- * Observes the asynchronous result of every publish and applies the {@link RetryPolicy}: settle, retry or dead-letter. Spring
- * Integration's own retry advice would block the I/O thread and repeat whole batches. Here a retry goes back through the message's
- * partition, which preserves per-topic order. It has no state, and runs on the sending connector's loop.
+ * Observes the asynchronous result of every publish and applies the {@link RetryPolicy}: settle, retry or dead-letter.
+ * Spring Integration's own retry advice would block the I/O thread and repeat whole batches. Here a retry goes back
+ * through the message's partition, which preserves per-topic order. It has no state, and runs on the sending
+ * connector's loop.
  */
 public final class RetryAdvice extends AbstractRequestHandlerAdvice {
 

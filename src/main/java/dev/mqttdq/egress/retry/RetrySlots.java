@@ -7,8 +7,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Paces the retries of a bridge's parked topics. Each retry may close a connection that other topics use, so its senders
- * get one retry slot at a time. Thread-safe; times are monotonic nanoseconds.
+ * Paces the retries of a bridge's parked topics. Each retry may close a connection that other topics use, so its
+ * senders get one retry slot at a time. Thread-safe; times are monotonic nanoseconds.
  */
 public final class RetrySlots {
 

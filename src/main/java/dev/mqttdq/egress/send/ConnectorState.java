@@ -10,7 +10,10 @@ public enum ConnectorState {
     PUBLISHING,
     /** Completes the exchanges of a resumed session, then reconnects with a new session. */
     RESUMING,
-    /** Waits for the messages in flight, then reconnects: with new credentials, to another server, or as {@code ConnectionDemand} asks. */
+    /**
+     * Waits for the messages in flight, then reconnects: with new credentials, to another server, or as
+     * {@code ConnectionDemand} asks.
+     */
     ROTATING;
 
     /**

@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends each message as a packet of its own. Messages that the {@code ClosePolicy} suspects are sent one at a time.
- * A suspect that is alone at a close parks its topic, and is retried alone in a retry slot. Belongs to the connector's loop.
+ * Sends each message as a packet of its own. Messages that the {@code ClosePolicy} suspects are sent one at a time. A
+ * suspect that is alone at a close parks its topic, and is retried alone in a retry slot. Belongs to the connector's
+ * loop.
  */
 public final class MessageSender extends Sender<Delivery> {
 

@@ -18,8 +18,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The packet for a stored message, or the reason why it can never be sent. Topic, QoS and retain flag follow the current settings,
- * within the limits of the current connection.
+ * The packet for a stored message, or the reason why it can never be sent. Topic, QoS and retain flag follow the
+ * current settings, within the limits of the current connection.
  */
 public sealed interface Outgoing {
 
@@ -94,7 +94,10 @@ public sealed interface Outgoing {
         return new Send(publish, qos != wanted || retain != retained);
     }
 
-    /** A replayed message is never retained, whatever {@code remote_retain} says, because it would overwrite a newer value. */
+    /**
+     * A replayed message is never retained, whatever {@code remote_retain} says, because it would overwrite a newer
+     * value.
+     */
     default Outgoing forKey(@Nullable String key) {
         if (this instanceof Send send && send.publish.retain() && Append.isReplayed(key)) {
             OutboundPublish publish = send.publish;

@@ -8,14 +8,14 @@ import org.springframework.integration.handler.AbstractReplyProducingMessageHand
 import org.springframework.messaging.Message;
 
 /**
- * The end of a bridge's outbound flow, which starts a batch of deliveries. Their results are asynchronous, so it neither blocks nor
- * replies. It has no state, and runs on the sending connector's loop.
+ * The end of a bridge's outbound flow, which starts a batch of deliveries. Their results are asynchronous, so it
+ * neither blocks nor replies. It has no state, and runs on the sending connector's loop.
  */
 public final class RemotePublisher extends AbstractReplyProducingMessageHandler {
 
     /**
-     * The payload of a message in the outbound flow: deliveries in the order of sending. A batch shares the overhead of Spring
-     * Integration.
+     * The payload of a message in the outbound flow: deliveries in the order of sending. A batch shares the overhead of
+     * Spring Integration.
      *
      * @param alone whether it is one delivery that must be alone on the connection, to isolate a poison message
      */

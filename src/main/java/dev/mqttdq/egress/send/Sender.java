@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.support.GenericMessage;
 
 /**
- * Fills a connector's {@link InflightWindow} from its partitions, within the limits of {@link FlowControl}. It sends packets into the
- * outbound flow, where the {@link RetryAdvice} handles each result. A subclass decides what a packet carries.
+ * Fills a connector's {@link InflightWindow} from its partitions, within the limits of {@link FlowControl}. It sends
+ * packets into the outbound flow, where the {@link RetryAdvice} handles each result. A subclass decides what a packet
+ * carries.
  *
  * <p>Belongs to the connector's loop. Any thread may call {@link #flowStats} and {@link #lastProgressNanos}.
  */
@@ -169,7 +170,10 @@ public abstract class Sender<T extends Transmission> implements Workload {
     /** Returns all messages to the disk. Nothing may be in flight. */
     public abstract void rewind();
 
-    /** Returns the hang-ups of the parked topics or, with batches, of the parked partitions. Forgets those whose message is gone. */
+    /**
+     * Returns the hang-ups of the parked topics or, with batches, of the parked partitions. Forgets those whose message
+     * is gone.
+     */
     protected abstract Collection<HangUp> parkedHangUps();
 
     /** Fails the packets that were in flight at the end of a connection, as the {@link ClosePolicy} has decided. */
@@ -343,7 +347,10 @@ public abstract class Sender<T extends Transmission> implements Workload {
                 "timeout: no " + missing + " within " + settings.ackTimeout().toSeconds() + " s");
     }
 
-    /** Waiting for messages, for an operator, or for a rate limit that other connectors use up is not a stall. Call it periodically. */
+    /**
+     * Waiting for messages, for an operator, or for a rate limit that other connectors use up is not a stall. Call it
+     * periodically.
+     */
     public final void sampleProgress(boolean paused, boolean healthy) {
         boolean heldBack = paused || (flowStats.bottleneck() == Bottleneck.RATE_LIMIT && healthy);
         if ((heldBack && isIdle()) || !isBehind()) {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
 /**
- * One attempt to send one PUBLISH packet, with exactly one outcome. As a consumer, it is the connection's result callback. Belongs to
- * the connector's loop.
+ * One attempt to send one PUBLISH packet, with exactly one outcome. As a consumer, it is the connection's result
+ * callback. Belongs to the connector's loop.
  */
 public abstract class Transmission implements PublishAttempt, Consumer<@Nullable RemoteException> {
 

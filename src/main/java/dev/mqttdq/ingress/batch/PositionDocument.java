@@ -13,7 +13,8 @@ import tools.jackson.databind.annotation.JsonNaming;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A snapshot of all {@link StreamPositions}, or an update with some of them. Version 1 has only snapshots, and lacks the nullable fields.
+ * A snapshot of all {@link StreamPositions}, or an update with some of them. Version 1 has only snapshots, and lacks
+ * the nullable fields.
  *
  * @param generation random for each snapshot, and repeated by its updates
  * @param listenOnly the bridge's setting, which is needed to drain its session after it was removed

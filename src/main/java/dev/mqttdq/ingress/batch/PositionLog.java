@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lays out a bridge's {@link StreamPositions} in the catalog as a snapshot and numbered updates, so that a commit writes only the streams
- * that it has used. A new snapshot follows when the updates have cost twice its size, and their keys are then reused. Not thread-safe.
+ * Lays out a bridge's {@link StreamPositions} in the catalog as a snapshot and numbered updates, so that a commit
+ * writes only the streams that it has used. A new snapshot follows when the updates have cost twice its size, and their
+ * keys are then reused. Not thread-safe.
  */
 final class PositionLog {
 
@@ -88,7 +89,9 @@ final class PositionLog {
                 .forEach(catalog::delete);
     }
 
-    /** The write that makes the positions durable; null if they already are. Report its failure before the next call. */
+    /**
+     * The write that makes the positions durable; null if they already are. Report its failure before the next call.
+     */
     @Nullable
     Write next(StreamPositions positions, boolean listenOnly, List<Long> ends, long nowMillis) {
         List<SavedStream> changed = positions.takeChanged();

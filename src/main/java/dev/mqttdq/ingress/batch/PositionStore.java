@@ -18,9 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link StreamPositions} of a bridge durable. A position is first stored in the key of its message, and so atomically with
- * it. It is then copied to the {@link PositionLog}, and until then the partition holds the message back, because its key is gone once it is
- * settled. After a crash, the documents and the keys behind them give all positions. Belongs to the ingress loop.
+ * Keeps the {@link StreamPositions} of a bridge durable. A position is first stored in the key of its message, and so
+ * atomically with it. It is then copied to the {@link PositionLog}, and until then the partition holds the message
+ * back, because its key is gone once it is settled. After a crash, the documents and the keys behind them give all
+ * positions. Belongs to the ingress loop.
  */
 public final class PositionStore {
 
@@ -111,8 +112,9 @@ public final class PositionStore {
     }
 
     /**
-     * Adds the positions of the messages that were stored after the document. Fails while a partition cannot be read. Its hold then
-     * stays, or it would deliver those messages and lose their keys as soon as it recovers. The others do not wait for it.
+     * Adds the positions of the messages that were stored after the document. Fails while a partition cannot be read.
+     * Its hold then stays, or it would deliver those messages and lose their keys as soon as it recovers. The others do
+     * not wait for it.
      */
     CompletableFuture<?> recover() {
         List<CompletableFuture<Void>> reads = IntStream.range(0, endOffsets.size())
@@ -131,7 +133,10 @@ public final class PositionStore {
                         runtime.loop()::execute);
     }
 
-    /** Stops at the first missing message. It is stored again, and so must be all after it, or it would overwrite newer values. */
+    /**
+     * Stops at the first missing message. It is stored again, and so must be all after it, or it would overwrite newer
+     * values.
+     */
     private CompletableFuture<Void> recover(PartitionQueue partition, long from, long end) {
         return partition
                 .browse(from, READ_MESSAGES, READ_BYTES)
@@ -171,8 +176,9 @@ public final class PositionStore {
     }
 
     /**
-     * Writes the document and ends the hold. No append may be pending. The hold also ends if the write fails, because a full disk has
-     * to drain; a crash before the next write can then duplicate messages. Completes on the loop, and fails only if a partition does.
+     * Writes the document and ends the hold. No append may be pending. The hold also ends if the write fails, because a
+     * full disk has to drain; a crash before the next write can then duplicate messages. Completes on the loop, and
+     * fails only if a partition does.
      */
     CompletableFuture<?> save() {
         List<CompletableFuture<Long>> ends =

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides whether a partition can take a message without dropping an older one, whose sender may have a receipt for it. One batch topic
- * may add only as much as it leaves free, so a site with a backlog does not starve the others. Belongs to the ingress loop.
+ * Decides whether a partition can take a message without dropping an older one, whose sender may have a receipt for it.
+ * One batch topic may add only as much as it leaves free, so a site with a backlog does not starve the others. Belongs
+ * to the ingress loop.
  */
 final class QueueSpace {
 

@@ -30,8 +30,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes receipts at the source, on a connection that opens with the first one. Receipts are cumulative, so only the latest of each
- * stream waits, and a lost one costs the sender at most a resend. Belongs to the ingress loop.
+ * Publishes receipts at the source, on a connection that opens with the first one. Receipts are cumulative, so only the
+ * latest of each stream waits, and a lost one costs the sender at most a resend. Belongs to the ingress loop.
  */
 final class ReceiptPublisher implements ConnectionListener<PublishingConnection> {
 
@@ -77,7 +77,8 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
     void add(String batchTopic, Receipt.StreamReport entry) {
         if (pendingEntries < 2 * StreamPositions.MAX_STREAMS) {
             pendingEntries += pending.containsKey(batchTopic) ? 0 : batchTopic.length() / CHARS_PER_ENTRY;
-            Map<String, Receipt.StreamReport> ofTopic = pending.computeIfAbsent(batchTopic, any -> new LinkedHashMap<>());
+            Map<String, Receipt.StreamReport> ofTopic =
+                    pending.computeIfAbsent(batchTopic, any -> new LinkedHashMap<>());
             // One refusal for each topic, whose cause would otherwise make the receipt too large.
             String kind = entry.refused() != null ? " refused" : entry.id() + (entry.gap() == null ? "" : " gap");
             if (ofTopic.put(kind, entry) == null) {

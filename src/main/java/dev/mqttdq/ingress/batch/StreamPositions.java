@@ -16,8 +16,8 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The positions that a bridge has stored of each stream, by batch topic. It is bounded, and whatever it forgets can only cause a
- * duplicate. Not thread-safe.
+ * The positions that a bridge has stored of each stream, by batch topic. It is bounded, and whatever it forgets can
+ * only cause a duplicate. Not thread-safe.
  */
 final class StreamPositions {
 
@@ -50,7 +50,10 @@ final class StreamPositions {
         /** A sender that waits for receipts has declared all positions below this one settled. */
         private long settledBelow;
 
-        /** The streams that its topic has begun since this one was last used. Many show that its sender has restarted and left it. */
+        /**
+         * The streams that its topic has begun since this one was last used. Many show that its sender has restarted
+         * and left it.
+         */
         private int successors;
 
         /** The time since which every section has lacked its predecessor; null if the last one did not. Not saved. */
@@ -66,7 +69,10 @@ final class StreamPositions {
                     topic, id, seenAtMillis, settledBelow, successors, complete.ranges(), partial.ranges());
         }
 
-        /** Records the arrival of a section whose sender waits for receipts. Returns whether it supersedes a missing message. */
+        /**
+         * Records the arrival of a section whose sender waits for receipts. Returns whether it supersedes a missing
+         * message.
+         */
         boolean awaitsReceipt(BatchHeader.Section section) {
             long first = section.covered().first();
             boolean supersedes = section.after() == null && first > settledBelow && !complete.contains(first - 1);

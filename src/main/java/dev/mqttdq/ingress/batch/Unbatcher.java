@@ -47,10 +47,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Unpacks received batches into the partitions, and stores each message once. It works in commits: unpack the waiting batches, append
- * their new messages, save the positions, then acknowledge the batches and send their receipts. A receipt promises delivery, so
- * messages for which there is no {@link QueueSpace} stay with a sender that waits for one. A receiver that only listens
- * sends no receipts, and treats each batch like one whose sender wants none.
+ * Unpacks received batches into the partitions, and stores each message once. It works in commits: unpack the waiting
+ * batches, append their new messages, save the positions, then acknowledge the batches and send their receipts. A
+ * receipt promises delivery, so messages for which there is no {@link QueueSpace} stay with a sender that waits for
+ * one. A receiver that only listens sends no receipts, and treats each batch like one whose sender wants none.
  *
  * <p>Belongs to the ingress loop, so that no I/O thread unpacks. Any thread may call the public methods.
  */
@@ -161,7 +161,10 @@ public final class Unbatcher {
         storeQos0 = condition;
     }
 
-    /** Above this size a partition would drop its oldest messages, so senders that wait for receipts are held back before it. */
+    /**
+     * Above this size a partition would drop its oldest messages, so senders that wait for receipts are held back
+     * before it.
+     */
     public void limitPartitionsTo(long maxTotalBytes) {
         maxPartitionBytes = maxTotalBytes;
     }
@@ -366,7 +369,8 @@ public final class Unbatcher {
         /**
          * Returns how many of the first messages are now stored, skipped or duplicates.
          *
-         * @param senderKeeps whether the sender resends what is not confirmed; only then are messages left out for lack of space
+         * @param senderKeeps whether the sender resends what is not confirmed; only then are messages left out for lack
+         *     of space
          */
         private int addNew(
                 Received received,

@@ -41,7 +41,9 @@ public final class ListenerSources {
         return byFlow.get(nameOfQueue(queue));
     }
 
-    /** The name of another flow that {@linkplain PublishTarget#blocks holds up} this one's publishers; null for none. */
+    /**
+     * The name of another flow that {@linkplain PublishTarget#blocks holds up} this one's publishers; null for none.
+     */
     public @Nullable String blocking(String name, TopicFilters filters) {
         return byFlow.entrySet().stream()
                 .filter(flow -> !flow.getKey().equals(name) && flow.getValue().blocks(filters))

@@ -23,7 +23,8 @@ public interface PublishTarget {
     }
 
     /**
-     * Stores messages in the order of the calls. Completes, on any thread, when all are durable or skipped by a setting.
+     * Stores messages in the order of the calls. Completes, on any thread, when all are durable or skipped by a
+     * setting.
      *
      * @return the indexes of those that can never be stored; fails if the batch has to be sent again
      */

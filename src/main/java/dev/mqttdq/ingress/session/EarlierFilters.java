@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Unsubscribes the filters of an earlier configuration. Those that the broker does not confirm stay stored, and are retried on the next
- * connection. Belongs to the session's loop.
+ * Unsubscribes the filters of an earlier configuration. Those that the broker does not confirm stay stored, and are
+ * retried on the next connection. Belongs to the session's loop.
  */
 final class EarlierFilters {
 
@@ -50,7 +50,10 @@ final class EarlierFilters {
         awaitQuiet(round, remoteGroup ? MAX_GROUP_OVERLAP : Duration.ZERO);
     }
 
-    /** Some brokers queue per share group and discard that queue with its last member, so a remote's old group is drained first. */
+    /**
+     * Some brokers queue per share group and discard that queue with its last member, so a remote's old group is
+     * drained first.
+     */
     private void awaitQuiet(Round round, Duration left) {
         if (left.compareTo(Duration.ZERO) <= 0) {
             unsubscribe(round);

@@ -20,11 +20,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the SUBSCRIBE of each filter of a session, so that only refused filters are requested again. Belongs to the session's loop.
+ * Tracks the SUBSCRIBE of each filter of a session, so that only refused filters are requested again. Belongs to the
+ * session's loop.
  *
- * <p>Some brokers refuse a filter by closing the connection. After a close with unanswered requests, filters are therefore requested
- * one at a time. One that is unanswered at repeated closes is held back, which lets the others work between its retries.
- * A bad link looks the same, so it counts as refused only when a retry ends a connection that had been stable.
+ * <p>Some brokers refuse a filter by closing the connection. After a close with unanswered requests, filters are
+ * therefore requested one at a time. One that is unanswered at repeated closes is held back, which lets the others work
+ * between its retries. A bad link looks the same, so it counts as refused only when a retry ends a connection that had
+ * been stable.
  */
 final class FilterRequests {
 

@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Subscribes a session to its filters on each connection. A refused filter is retried with back-off ({@link FilterRequests}). When all
- * are granted, the {@link EarlierFilters} are removed. Belongs to the session's loop.
+ * Subscribes a session to its filters on each connection. A refused filter is retried with back-off
+ * ({@link FilterRequests}). When all are granted, the {@link EarlierFilters} are removed. Belongs to the session's
+ * loop.
  */
 final class FilterSubscriber {
 
@@ -126,8 +127,8 @@ final class FilterSubscriber {
     }
 
     /**
-     * EMQX cancels a replay whose copies are marked. If none arrives, the request is therefore repeated without the mark.
-     * That would duplicate a message that was retained in the meantime, so the mark then gets another attempt.
+     * EMQX cancels a replay whose copies are marked. If none arrives, the request is therefore repeated without the
+     * mark. That would duplicate a message that was retained in the meantime, so the mark then gets another attempt.
      */
     private void requestRetained(Round round, RetainedReplay.Request request, int markedAttempts) {
         List<TopicFilter> filters = requests.granted().stream()
@@ -271,8 +272,9 @@ final class FilterSubscriber {
     }
 
     /**
-     * A resumed session sends its backlog ahead of the SUBACK. EMQX is silent while it loads a large one, and destroys it
-     * if the client connects again, so only the keep-alive may end that wait. A ping response shows that the load is over.
+     * A resumed session sends its backlog ahead of the SUBACK. EMQX is silent while it loads a large one, and destroys
+     * it if the client connects again, so only the keep-alive may end that wait. A ping response shows that the load is
+     * over.
      */
     private void awaitSubacks(Round round, BooleanSupplier complete) {
         boolean mayBeLoading =

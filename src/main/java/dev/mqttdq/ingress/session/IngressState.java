@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A snapshot of a source session.
  *
- * @param problem why no messages arrive or, if subscribed, what is wrong with them; null while the broker's response is pending, and
- *     after the session has ended
+ * @param problem why no messages arrive or, if subscribed, what is wrong with them; null while the broker's response is
+ *     pending, and after the session has ended
  * @param warnings the active warnings about the source broker
  */
 public record IngressState(

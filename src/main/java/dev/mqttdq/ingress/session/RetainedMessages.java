@@ -9,7 +9,8 @@ public final class RetainedMessages {
     /**
      * Identifies a period without a gap in the subscriptions.
      *
-     * @param number 0 before the first subscription; grows with each connection, and with each filter that is granted late
+     * @param number 0 before the first subscription; grows with each connection, and with each filter that is granted
+     *     late
      * @param newSessions how often the broker had no session, and so may have lost its retained messages too
      */
     public record Epoch(long number, long newSessions) {}

@@ -20,12 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One request for the retained messages of a source. It distinguishes their copies from live messages on the same connection.
+ * One request for the retained messages of a source. It distinguishes their copies from live messages on the same
+ * connection.
  *
- * <p>MQTT 3.1.1 flags exactly the copies. In MQTT 5, live messages keep their retain flag too, so a filter is subscribed with a
- * special identifier for the replay, and with its usual one right afterwards. Without subscription identifiers, and on any later
- * connection, copies count as live messages. So they do at a broker that cancels the replay on the second SUBSCRIBE.
- * Thread-safe.
+ * <p>MQTT 3.1.1 flags exactly the copies. In MQTT 5, live messages keep their retain flag too, so a filter is
+ * subscribed with a special identifier for the replay, and with its usual one right afterwards. Without subscription
+ * identifiers, and on any later connection, copies count as live messages. So they do at a broker that cancels the
+ * replay on the second SUBSCRIBE. Thread-safe.
  */
 public final class RetainedReplay {
 
@@ -128,7 +129,9 @@ public final class RetainedReplay {
         return current == connection && unanswered.get() > 0;
     }
 
-    /** Whether the second SUBSCRIBE may have cancelled the replay. A broker without retained messages looks the same. */
+    /**
+     * Whether the second SUBSCRIBE may have cancelled the replay. A broker without retained messages looks the same.
+     */
     boolean mayBeCancelledOn(@Nullable SubscribingConnection current) {
         return current == connection && !identifiers.isEmpty() && !failed && awaitsCopy;
     }

@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The requests that a session makes on one connection in one {@link SessionPhase}. When either changes, the round is cancelled, and its
- * late responses and timers are ignored. Belongs to the session's loop.
+ * The requests that a session makes on one connection in one {@link SessionPhase}. When either changes, the round is
+ * cancelled, and its late responses and timers are ignored. Belongs to the session's loop.
  */
 final class Round {
 

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the stored sessions that no bridge or queue uses any more. The next process finishes any that are left when this one exits.
- * Belongs to the loop of its runtime.
+ * Ends the stored sessions that no bridge or queue uses any more. The next process finishes any that are left when this
+ * one exits. Belongs to the loop of its runtime.
  */
 public final class SessionCleanup {
 
@@ -49,7 +49,8 @@ public final class SessionCleanup {
     /**
      * Ends all other sessions at all known brokers, and cancels the attempts for sessions that are needed again.
      *
-     * @param candidates the sessions known before {@code needed} was determined; another instance may have added more since
+     * @param candidates the sessions known before {@code needed} was determined; another instance may have added more
+     *     since
      * @param present the currently configured brokers
      */
     public void endAllBut(Collection<String> needed, Set<String> candidates, Collection<BrokerSettings> present) {
@@ -81,8 +82,8 @@ public final class SessionCleanup {
     }
 
     /**
-     * It is enough to connect once with a clean start and no expiry (MQTT 5.0 section 3.1.2.11.2). A session that other bridges still
-     * use, or a connection that stays open for publishers, has to unsubscribe the filters instead.
+     * It is enough to connect once with a clean start and no expiry (MQTT 5.0 section 3.1.2.11.2). A session that other
+     * bridges still use, or a connection that stays open for publishers, has to unsubscribe the filters instead.
      */
     private SupervisedConnection end(String key, BrokerSettings broker) {
         String clientId = SessionEntries.clientId(key);

@@ -10,12 +10,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Empties a session before it is ended. It unsubscribes all filters, so that the other members of a share group receive the new
- * messages, and waits until the broker's backlog is stored and acknowledged.
+ * Empties a session before it is ended. It unsubscribes all filters, so that the other members of a share group receive
+ * the new messages, and waits until the broker's backlog is stored and acknowledged.
  *
- * <p>No packet marks the end of the backlog, and silence alone could be a hung broker. So UNSUBSCRIBE is repeated: the session is empty
- * when the broker has responded at least twice, and no message arrived from before the last request until the quiet period ends.
- * A new connection starts a new drain. Belongs to the session's loop.
+ * <p>No packet marks the end of the backlog, and silence alone could be a hung broker. So UNSUBSCRIBE is repeated: the
+ * session is empty when the broker has responded at least twice, and no message arrived from before the last request
+ * until the quiet period ends. A new connection starts a new drain. Belongs to the session's loop.
  */
 final class SessionDrain {
 
@@ -58,7 +58,8 @@ final class SessionDrain {
                 .toList();
         round.connection().unsubscribe(filters, round.<@Nullable RemoteException>onResponse(refusal -> {
             if (refusal != null) {
-                String problem = subscription.source().displayName() + " refused to unsubscribe: " + refusal.getMessage();
+                String problem =
+                        subscription.source().displayName() + " refused to unsubscribe: " + refusal.getMessage();
                 round.retry(problem, BackOff.STEADY, () -> unsubscribe(round, true));
                 return;
             }

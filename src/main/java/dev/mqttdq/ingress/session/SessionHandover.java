@@ -18,9 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the active {@link SourceSession}, and moves to a new client ID without loss when {@code clientid_prefix} has changed. The new
- * session subscribes first and then disconnects, so that the broker queues for it while the old one is drained and ended. That keeps
- * the order; messages published while both are subscribed arrive twice. An interrupted handover is repeated at the next start.
+ * Owns the active {@link SourceSession}, and moves to a new client ID without loss when {@code clientid_prefix} has
+ * changed. The new session subscribes first and then disconnects, so that the broker queues for it while the old one is
+ * drained and ended. That keeps the order; messages published while both are subscribed arrive twice. An interrupted
+ * handover is repeated at the next start.
  *
  * <p>Belongs to the loop; any thread may call {@link #state} and {@link #subscribed}.
  */

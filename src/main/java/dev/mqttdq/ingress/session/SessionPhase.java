@@ -21,7 +21,9 @@ enum SessionPhase {
     /** The broker has discarded the session. */
     ENDED;
 
-    /** Returns the next phase. An illegal transition is a bug: ending a session that was not drained loses its backlog. */
+    /**
+     * Returns the next phase. An illegal transition is a bug: ending a session that was not drained loses its backlog.
+     */
     SessionPhase transitionTo(SessionPhase next) {
         boolean legal = switch (next) {
             case ACTIVE -> this != ACTIVE;

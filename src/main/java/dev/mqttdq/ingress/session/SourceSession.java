@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One persistent session at a source broker. It keeps the session connected, moves it through its {@link SessionPhase}s, and gives each
- * connection to the {@link FilterSubscriber} or the {@link SessionDrain}. A session is ended only after its backlog is stored.
+ * One persistent session at a source broker. It keeps the session connected, moves it through its
+ * {@link SessionPhase}s, and gives each connection to the {@link FilterSubscriber} or the {@link SessionDrain}. A
+ * session is ended only after its backlog is stored.
  *
  * <p>Belongs to the loop; any thread may call {@link #state}.
  */

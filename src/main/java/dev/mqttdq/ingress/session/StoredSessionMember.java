@@ -10,7 +10,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/** A bridge's part in a source session, which other bridges share if they subscribe with the same exact client ID. Thread-safe. */
+/**
+ * A bridge's part in a source session, which other bridges share if they subscribe with the same exact client ID.
+ * Thread-safe.
+ */
 final class StoredSessionMember implements SessionMember {
 
     private final String key;

@@ -2,7 +2,9 @@ package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.message.TopicFilter;
 
-/** Derives MQTT 5 subscription identifiers from filters. Broker sessions store them, so the formulas must not change. */
+/**
+ * Derives MQTT 5 subscription identifiers from filters. Broker sessions store them, so the formulas must not change.
+ */
 public final class SubscriptionIdentifiers {
 
     private static final int LARGEST = 268_435_455;

@@ -1,4 +1,6 @@
-/** The persistent sessions at source brokers: connecting, subscribing, draining and ending them, and their stored state. */
+/**
+ * The persistent sessions at source brokers: connecting, subscribing, draining and ending them, and their stored state.
+ */
 @NullMarked
 package dev.mqttdq.ingress.session;
 

@@ -230,7 +230,9 @@ public final class ConfiguredRouting implements Routing {
         return created;
     }
 
-    /** Returns the settings for the local broker, or for the peer that owns a bridge or queue; null if there is none. */
+    /**
+     * Returns the settings for the local broker, or for the peer that owns a bridge or queue; null if there is none.
+     */
     private @Nullable ConnectionSettings connection(Destination destination) {
         Table current = table();
         Configuration configuration = current.configuration;

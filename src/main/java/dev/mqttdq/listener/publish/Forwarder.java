@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * memory here, so their publisher is acknowledged after the receiver has acknowledged them. Those in flight at a
  * reconnect are sent again. Its state belongs to its loop; any thread may call {@link #store} and {@link #close}.
  *
- * <p>All clients share the connection to the broker. After the broker has closed it, the messages that were in flight are
- * resent one at a time, so that only the poison message is rejected.
+ * <p>All clients share the connection to the broker. After the broker has closed it, the messages that were in flight
+ * are resent one at a time, so that only the poison message is rejected.
  */
 final class Forwarder implements PublishTarget, ConnectionListener<PublishingConnection> {
 

@@ -102,7 +102,8 @@ public final class PublishQueue {
 
     /**
      * @param fixed the only destination if the client is an instance; null to route by topic
-     * @param maxWait for a destination that is not running; then the client is disconnected, and may find another instance
+     * @param maxWait for a destination that is not running; then the client is disconnected, and may find another
+     *     instance
      */
     public PublishQueue(
             Routing routing,
@@ -124,8 +125,8 @@ public final class PublishQueue {
     }
 
     /**
-     * The destinations to charge for the next message. Behind a message that is held up, they are those of that message.
-     * Otherwise the clients of a blocked destination could use up the memory of healthy ones.
+     * The destinations to charge for the next message. Behind a message that is held up, they are those of that
+     * message. Otherwise the clients of a blocked destination could use up the memory of healthy ones.
      */
     public List<Destination> routeToCharge(String topic) {
         List<Destination> own = destinations(topic);
@@ -144,7 +145,8 @@ public final class PublishQueue {
     /**
      * Takes over the reservation. Call {@link #flush} after the last message of a read.
      *
-     * @param closesIfRefused whether the client can only learn of a refusal by a close, and then sends the message again
+     * @param closesIfRefused whether the client can only learn of a refusal by a close, and then sends the message
+     *     again
      */
     public Publication add(InboundPublish publish, Reservation memory, boolean allowed, boolean closesIfRefused) {
         QueuedPublish entry = new QueuedPublish(publish, memory, nextSequence++, closesIfRefused);
@@ -299,7 +301,8 @@ public final class PublishQueue {
                 (rejected, failure) -> stored(destination, batch, rejected, failure));
     }
 
-    private void stored(Destination destination, List<QueuedPublish> batch, BitSet rejected, @Nullable Throwable failure) {
+    private void stored(
+            Destination destination, List<QueuedPublish> batch, BitSet rejected, @Nullable Throwable failure) {
         for (int i = 0; i < batch.size(); i++) {
             QueuedPublish entry = batch.get(i);
             entry.failed |= failure != null;

@@ -10,7 +10,10 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** The latest refusals of each client, bounded so that neither a client nor a user displaces those of others. Thread-safe. */
+/**
+ * The latest refusals of each client, bounded so that neither a client nor a user displaces those of others.
+ * Thread-safe.
+ */
 public final class RecentRefusals {
 
     private static final int MAX_PER_CLIENT = 3;

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each target one batch for all clients that were read in the same iteration of the event loop. Many clients with one
- * message each then share the hand-over between threads, and the fsync. Confined to the listener's thread.
+ * Gives each target one batch for all clients that were read in the same iteration of the event loop. Many clients with
+ * one message each then share the hand-over between threads, and the fsync. Confined to the listener's thread.
  */
 public final class SharedBatches {
 

@@ -86,7 +86,9 @@ public final class ClientCertificates {
         }
     }
 
-    /** The common name, which is the user name of a verified certificate; the whole subject if there is not just one. */
+    /**
+     * The common name, which is the user name of a verified certificate; the whole subject if there is not just one.
+     */
     public static String nameOf(X509Certificate certificate) {
         return commonName(certificate)
                 .orElseGet(() -> certificate.getSubjectX500Principal().getName());

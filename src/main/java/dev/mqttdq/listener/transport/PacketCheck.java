@@ -9,8 +9,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Rejects the malformed packets that Netty's codec accepts: invalid flags and options, properties that are misplaced, duplicated or out of
- * range, and invalid UTF-8 strings. One instance checks the packets of one connection.
+ * Rejects the malformed packets that Netty's codec accepts: invalid flags and options, properties that are misplaced,
+ * duplicated or out of range, and invalid UTF-8 strings. One instance checks the packets of one connection.
  *
  * <p>One deliberate exception: a PUBACK may have any reason code.
  */

@@ -8,7 +8,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BiPredicate;
 
-/** Unauthenticated connections by source network, so that a network with many cannot displace others. Not thread-safe. */
+/**
+ * Unauthenticated connections by source network, so that a network with many cannot displace others. Not thread-safe.
+ */
 public final class PendingConnections {
 
     /** Oldest first. */

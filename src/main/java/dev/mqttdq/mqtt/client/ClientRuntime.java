@@ -10,7 +10,8 @@ import java.time.InstantSource;
  * @param loop owns their state
  * @param network serves their connections
  * @param lease must be held to connect
- * @param systemClock for times that other machines see; unlike {@code wallClock}, it follows the steps of the system clock
+ * @param systemClock for times that other machines see; unlike {@code wallClock}, it follows the steps of the system
+ *     clock
  */
 public record ClientRuntime(
         EventLoop loop, Network network, InstantSource wallClock, Lease lease, InstantSource systemClock) {

@@ -159,7 +159,9 @@ final class ConnectBudget {
         return spacing.compareTo(wait) > 0 ? spacing : wait;
     }
 
-    /** Whether a suspect may be sent. After a hang-up, the next one must not leave other topics without a connection. */
+    /**
+     * Whether a suspect may be sent. After a hang-up, the next one must not leave other topics without a connection.
+     */
     synchronized boolean canAffordHangUp(BrokerSettings broker, long now) {
         refill(broker, now);
         return !(lastClose.contains(State.HUNG_UP) || lastClose.contains(State.SEARCHING))

@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One back-off for all users of a remote. While a server has no connection and refuses new ones, only one at a time gets a permit, so that it gets the
- * retries of one client. Thread-safe.
+ * One back-off for all users of a remote. While a server has no connection and refuses new ones, only one at a time
+ * gets a permit, so that it gets the retries of one client. Thread-safe.
  */
 final class ConnectThrottle {
 
@@ -86,7 +86,9 @@ final class ConnectThrottle {
         }
     }
 
-    /** Returns null if the user may retry now. Either way, it has to {@link #leave} when its attempt ends or it stops. */
+    /**
+     * Returns null if the user may retry now. Either way, it has to {@link #leave} when its attempt ends or it stops.
+     */
     synchronized @Nullable Wait requestPermit(Object user, ConnectionSettings attempt, BackOff backOff, long now) {
         Outage outage = outages.get(attempt.server());
         if (outage == null || outage.released.contains(user)) {

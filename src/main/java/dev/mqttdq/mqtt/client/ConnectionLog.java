@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the start and the end of an outage, in one line each for a group of connections. A disconnect after which the first attempt
- * succeeds is a single line. On a flapping link, only ever longer outages are logged, and the others are summarized. It also reports the MQTT version that the group uses. Thread-safe.
+ * Logs the start and the end of an outage, in one line each for a group of connections. A disconnect after which the
+ * first attempt succeeds is a single line. On a flapping link, only ever longer outages are logged, and the others are
+ * summarized. It also reports the MQTT version that the group uses. Thread-safe.
  */
 public final class ConnectionLog {
 

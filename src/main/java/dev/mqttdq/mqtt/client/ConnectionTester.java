@@ -115,7 +115,9 @@ public final class ConnectionTester implements ConnectionListener<PublishingConn
         return tester.steps;
     }
 
-    /** The steps before CONNECT, for settings whose exact client ID a running connection uses with other credentials. */
+    /**
+     * The steps before CONNECT, for settings whose exact client ID a running connection uses with other credentials.
+     */
     public static List<Step> runWithoutLogin(Network network, ConnectionSettings settings, LongSupplier nanoTime) {
         ConnectionTester tester = new ConnectionTester(network, settings, nanoTime);
         if (tester.transport()) {

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a remote allows only one connection for its credentials, and what that connection has to be. Such a broker often has one
- * session for them too, which a publisher's clean start would discard. So publishers use the connection of the source session, if there
- * is one. The limit weakens QoS 2, so only a {@link Check} imposes it. Thread-safe.
+ * Whether a remote allows only one connection for its credentials, and what that connection has to be. Such a broker
+ * often has one session for them too, which a publisher's clean start would discard. So publishers use the connection
+ * of the source session, if there is one. The limit weakens QoS 2, so only a {@link Check} imposes it. Thread-safe.
  */
 final class LoginLimit {
 

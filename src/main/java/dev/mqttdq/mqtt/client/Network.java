@@ -144,7 +144,10 @@ public final class Network implements AutoCloseable {
             this.thread = thread;
         }
 
-        /** A loop on this thread, whose log lines carry the bridge's name; its tasks must be short, because others share the thread. */
+        /**
+         * A loop on this thread, whose log lines carry the bridge's name; its tasks must be short, because others share
+         * the thread.
+         */
         public dev.mqttdq.loop.EventLoop loopOfBridge(String bridge, String role, LongSupplier nanoTime) {
             return new dev.mqttdq.loop.EventLoop(thread, "bridge", bridge, role, nanoTime, platform.waiter());
         }
@@ -188,7 +191,8 @@ public final class Network implements AutoCloseable {
         }
 
         /**
-         * Creates an unconnected connection for subscribing, shared if publishers or other subscribers use the same client ID.
+         * Creates an unconnected connection for subscribing, shared if publishers or other subscribers use the same
+         * client ID.
          *
          * @param member null if the client ID is never shared
          */
@@ -216,7 +220,10 @@ public final class Network implements AutoCloseable {
                     : dedicated(observed, budget, listener, messages);
         }
 
-        /** Creates an unconnected connection for publishing, shared if the broker's settings ask for that or the broker requires it. */
+        /**
+         * Creates an unconnected connection for publishing, shared if the broker's settings ask for that or the broker
+         * requires it.
+         */
         public PublishingConnection publisher(
                 ConnectionSettings wanted, ConnectionListener<PublishingConnection> listener) {
             BrokerSettings broker = wanted.broker();
@@ -255,8 +262,9 @@ public final class Network implements AutoCloseable {
         }
 
         /**
-         * Creates an unconnected connection for a connection test. It borrows one of the remote's shared connections if that is open
-         * with the same settings, but never opens or replaces one. With an exact client ID, the settings must be those in use, if any.
+         * Creates an unconnected connection for a connection test. It borrows one of the remote's shared connections if
+         * that is open with the same settings, but never opens or replaces one. With an exact client ID, the settings
+         * must be those in use, if any.
          */
         public PublishingConnection tester(
                 ConnectionSettings settings, ConnectionListener<PublishingConnection> listener) {
@@ -340,7 +348,8 @@ public final class Network implements AutoCloseable {
     }
 
     /**
-     * Sets the will of the connection that all users share if the broker has an exact client ID, or allows only one connection.
+     * Sets the will of the connection that all users share if the broker has an exact client ID, or allows only one
+     * connection.
      *
      * @param will null to remove it
      */

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports changes of a broker's credential files, certificate files and SSL bundle. It waits until they are unchanged for one more
- * poll, so that a key matches its certificate, and until all are valid.
+ * Reports changes of a broker's credential files, certificate files and SSL bundle. It waits until they are unchanged
+ * for one more poll, so that a key matches its certificate, and until all are valid.
  *
  * <p>Its polls run one after another on threads that may block. It reports on the runtime's loop, and ends with it.
  */
@@ -74,7 +74,9 @@ public final class RenewedFiles {
         return false;
     }
 
-    /** A hash of the files' contents and of the bundle's version; null if one is unreadable, which validation reports. */
+    /**
+     * A hash of the files' contents and of the bundle's version; null if one is unreadable, which validation reports.
+     */
     private @Nullable Integer fingerprint() {
         try {
             int all = System.identityHashCode(tls.bundle(broker.ssl()));

@@ -16,9 +16,9 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks at intervals whether a better connection is possible: to the primary server while a fallback is in use, or with MQTT 5 after a
- * downgrade. The working connection is not touched: the probe has its own client ID, because the servers may be nodes of one cluster.
- * Belongs to the session's loop.
+ * Checks at intervals whether a better connection is possible: to the primary server while a fallback is in use, or
+ * with MQTT 5 after a downgrade. The working connection is not touched: the probe has its own client ID, because the
+ * servers may be nodes of one cluster. Belongs to the session's loop.
  */
 final class ServerProbe implements ConnectionListener<BrokerConnection> {
 

@@ -16,9 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tests whether a broker supports shared subscriptions. MQTT 3.1.1 cannot announce that, and brokers without support grant
- * {@code $share/...} as an ordinary filter that never matches. The probe sends itself one empty message on a connection of its own, so
- * that no other subscription can deliver it and an ACL denial cannot disturb the real session.
+ * Tests whether a broker supports shared subscriptions. MQTT 3.1.1 cannot announce that, and brokers without support
+ * grant {@code $share/...} as an ordinary filter that never matches. The probe sends itself one empty message on a
+ * connection of its own, so that no other subscription can deliver it and an ACL denial cannot disturb the real
+ * session.
  */
 public final class SharedSubscriptionProbe implements ConnectionListener<BrokerConnection> {
 

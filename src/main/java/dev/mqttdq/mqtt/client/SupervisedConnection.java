@@ -216,8 +216,8 @@ public final class SupervisedConnection {
     }
 
     /**
-     * Lets the listener wait for its messages in flight before the connection returns to the primary server or to MQTT 5. It may
-     * discard a task, which is offered again after the next successful check.
+     * Lets the listener wait for its messages in flight before the connection returns to the primary server or to MQTT
+     * 5. It may discard a task, which is offered again after the next successful check.
      */
     public SupervisedConnection reconnectingThrough(Executor whenIdle) {
         plannedReconnects = whenIdle;
@@ -264,7 +264,9 @@ public final class SupervisedConnection {
         return budgetWait;
     }
 
-    /** Confirms the lease before each attempt, so that a former owner does not take the client ID back from the new one. */
+    /**
+     * Confirms the lease before each attempt, so that a former owner does not take the client ID back from the new one.
+     */
     public SupervisedConnection guardedBy(Lease owned) {
         lease = owned;
         return this;
@@ -395,7 +397,10 @@ public final class SupervisedConnection {
                 : Duration.ZERO;
     }
 
-    /** Describes a conflict for the status; null unless the broker has reported that another client uses the same client ID. */
+    /**
+     * Describes a conflict for the status; null unless the broker has reported that another client uses the same client
+     * ID.
+     */
     public @Nullable String clientIdConflict() {
         return diagnosis == null
                         || !diagnosis.kind().equals(CloseDiagnosis.CONFLICT)
@@ -474,7 +479,10 @@ public final class SupervisedConnection {
         }
     }
 
-    /** One attempt. It passes its connection's events to the loop, which ignores them unless it is still the current one. */
+    /**
+     * One attempt. It passes its connection's events to the loop, which ignores them unless it is still the current
+     * one.
+     */
     private final class Attempt<C extends MqttConnection> implements ConnectionListener<C> {
 
         private final ConnectionSettings settings;

@@ -28,7 +28,10 @@ final class Arrivals {
         this.listener = listener;
     }
 
-    /** Takes a message; returns false for one that is acknowledged already, whose PUBREC the broker seems to have missed. */
+    /**
+     * Takes a message; returns false for one that is acknowledged already, whose PUBREC the broker seems to have
+     * missed.
+     */
     boolean take(InboundPublish publish) {
         if (publish.qos() == Qos.EXACTLY_ONCE) {
             if (unreleased.get(publish.packetId())) {

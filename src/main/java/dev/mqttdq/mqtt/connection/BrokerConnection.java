@@ -51,8 +51,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a broker in MQTT 3.1, 3.1.1 or 5.0. Opens the channel and moves calls to its I/O thread, which owns all state.
- * It owns the connect deadline and the {@link PublishWindow}, whether it has one user or, through a {@code SharedConnection}, several.
+ * A connection to a broker in MQTT 3.1, 3.1.1 or 5.0. Opens the channel and moves calls to its I/O thread, which owns
+ * all state. It owns the connect deadline and the {@link PublishWindow}, whether it has one user or, through a
+ * {@code SharedConnection}, several.
  *
  * <pre>
  * socket - KeepAliveHandler - [proxy] - [TLS] - [WebSocket] - MqttFrameDecoder - Netty codec
@@ -422,7 +423,9 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         }
     }
 
-    /** Whether this attempt has not succeeded, but may have left a new session at the broker. Call it on the I/O thread. */
+    /**
+     * Whether this attempt has not succeeded, but may have left a new session at the broker. Call it on the I/O thread.
+     */
     public boolean mayHaveStartedSession() {
         Pipeline last = pipeline;
         return last != null
@@ -469,8 +472,9 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     }
 
     /**
-     * NATS refuses a dot in a client ID. The configured ID is always tried first, so a session under it is kept while the broker accepts
-     * it. The hash keeps IDs apart that differ only in their separators. Returns whether there is another ID to try.
+     * NATS refuses a dot in a client ID. The configured ID is always tried first, so a session under it is kept while
+     * the broker accepts it. The hash keeps IDs apart that differ only in their separators. Returns whether there is
+     * another ID to try.
      */
     private boolean substituteClientId() {
         // MQTT 3.1 has no room for the hash.

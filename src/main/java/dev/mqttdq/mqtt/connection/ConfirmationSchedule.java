@@ -3,9 +3,9 @@ package dev.mqttdq.mqtt.connection;
 import java.time.Duration;
 
 /**
- * Decides when written QoS 0 messages are worth a ping. A ping and its response cost 64 bytes over TLS, or 26 if the ping travels with a
- * message. So a steady trickle shares one ping among several messages, while single messages and bursts are confirmed at once. Belongs
- * to the connection's I/O thread; times are monotonic nanoseconds.
+ * Decides when written QoS 0 messages are worth a ping. A ping and its response cost 64 bytes over TLS, or 26 if the
+ * ping travels with a message. So a steady trickle shares one ping among several messages, while single messages and
+ * bursts are confirmed at once. Belongs to the connection's I/O thread; times are monotonic nanoseconds.
  */
 final class ConfirmationSchedule {
 

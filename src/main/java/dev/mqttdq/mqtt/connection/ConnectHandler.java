@@ -195,8 +195,8 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Sends DISCONNECT and waits for the broker to close the socket. Closing it here would answer a late response with a TCP reset,
-     * and the broker could discard the packets that it has not processed yet.
+     * Sends DISCONNECT and waits for the broker to close the socket. Closing it here would answer a late response with
+     * a TCP reset, and the broker could discard the packets that it has not processed yet.
      */
     void disconnect() {
         if (state != State.CONNECTED) {

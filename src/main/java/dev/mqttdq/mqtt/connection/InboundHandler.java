@@ -16,7 +16,8 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Passes incoming messages on in batches, and stops reading while the {@link ReceiveBudget} is exhausted. Belongs to the connection's I/O thread.
+ * Passes incoming messages on in batches, and stops reading while the {@link ReceiveBudget} is exhausted. Belongs to
+ * the connection's I/O thread.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class InboundHandler extends SimpleChannelInboundHandler<Object> {

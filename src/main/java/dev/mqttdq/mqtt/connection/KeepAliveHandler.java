@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Pings an idle connection and detects a dead link. It sits next to the socket, so that part of a TLS record, WebSocket frame or packet counts
- * as activity. Silence is not counted during backpressure or while outgoing data is in transit.
+ * Pings an idle connection and detects a dead link. It sits next to the socket, so that part of a TLS record, WebSocket
+ * frame or packet counts as activity. Silence is not counted during backpressure or while outgoing data is in transit.
  */
 final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
 

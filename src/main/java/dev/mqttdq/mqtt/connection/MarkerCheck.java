@@ -14,9 +14,9 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets or verifies a {@link SessionMarker} before a new connection is used. An MQTT 5 broker reports on UNSUBSCRIBE whether the
- * subscription existed, which needs no permission to publish. Other brokers have to deliver an empty message through it. Belongs to
- * the connection's I/O thread.
+ * Sets or verifies a {@link SessionMarker} before a new connection is used. An MQTT 5 broker reports on UNSUBSCRIBE
+ * whether the subscription existed, which needs no permission to publish. Other brokers have to deliver an empty
+ * message through it. Belongs to the connection's I/O thread.
  */
 final class MarkerCheck {
 

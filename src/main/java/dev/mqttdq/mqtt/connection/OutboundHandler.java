@@ -31,9 +31,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes packets in batches, matches responses to requests, and tracks how much of the stream the broker has received. QoS 0 has no
- * acknowledgement, but a response to any later packet proves that the broker has read the message. If there is no such packet, a ping
- * provides one, as the {@link ConfirmationSchedule} decides. Belongs to the connection's I/O thread.
+ * Writes packets in batches, matches responses to requests, and tracks how much of the stream the broker has received.
+ * QoS 0 has no acknowledgement, but a response to any later packet proves that the broker has read the message. If
+ * there is no such packet, a ping provides one, as the {@link ConfirmationSchedule} decides. Belongs to the
+ * connection's I/O thread.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class OutboundHandler extends ChannelInboundHandlerAdapter {
@@ -120,7 +121,9 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         aliases = offered;
     }
 
-    /** Makes a collision unlikely if a crashed broker restores an earlier session, which holds packet IDs of its own. */
+    /**
+     * Makes a collision unlikely if a crashed broker restores an earlier session, which holds packet IDs of its own.
+     */
     void randomizePacketIds(RandomGenerator random) {
         lastPacketId = random.nextInt(PACKET_IDS);
     }
@@ -182,7 +185,9 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The only other request without an effect. A response that overtakes a ping shows that the broker ignores pings. */
+    /**
+     * The only other request without an effect. A response that overtakes a ping shows that the broker ignores pings.
+     */
     private void unsubscribeFromNothing() {
         long start = written;
         request(id -> Packets.unsubscribe(id, List.of(UNUSED_FILTER)), code -> {
@@ -319,7 +324,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         ctx.fireChannelReadComplete();
     }
 
-    /** Returns the time since the last MQTT packet in either direction; a closing TLS alert or WebSocket frame does not count. */
+    /**
+     * Returns the time since the last MQTT packet in either direction; a closing TLS alert or WebSocket frame does not
+     * count.
+     */
     Duration idle() {
         return Duration.ofNanos(now() - lastPacketNanos);
     }

@@ -139,7 +139,10 @@ public final class Packets {
         return number(message, MqttProperties.TOPIC_ALIAS_MAXIMUM, 0);
     }
 
-    /** Creates a SUBSCRIBE with Retain As Published and No Local, which a shared subscription or queue must not have (section 3.8.3.1). */
+    /**
+     * Creates a SUBSCRIBE with Retain As Published and No Local, which a shared subscription or queue must not have
+     * (section 3.8.3.1).
+     */
     static MqttMessage subscribe(int packetId, String filter, int identifier, Qos qos, int retainHandling, boolean v5) {
         MqttQoS level = MqttQoS.valueOf(qos.value());
         MqttSubscriptionOption option = v5

@@ -3,8 +3,8 @@ package dev.mqttdq.mqtt.connection;
 import java.time.Duration;
 
 /**
- * Decides when a connection needs a PINGREQ and when it is dead. It counts ticks, not time, because this process may be suspended.
- * Belongs to the connection's I/O thread.
+ * Decides when a connection needs a PINGREQ and when it is dead. It counts ticks, not time, because this process may be
+ * suspended. Belongs to the connection's I/O thread.
  */
 final class PingSchedule {
 
@@ -16,7 +16,9 @@ final class PingSchedule {
     /** Leaves more than one period for the response to the first ping. */
     private static final int MAX_SILENT_TICKS = 2 * TICKS_PER_KEEP_ALIVE;
 
-    /** Below this, a broker that counts whole seconds leaves too little margin for a ping near the end of the period. */
+    /**
+     * Below this, a broker that counts whole seconds leaves too little margin for a ping near the end of the period.
+     */
     private static final Duration SHORT_KEEP_ALIVE = Duration.ofSeconds(4);
 
     enum Action {
@@ -37,7 +39,8 @@ final class PingSchedule {
     /**
      * Activity counts from the start of its tick, so that a ping is never late.
      *
-     * @param excused whether silence proves nothing, because reading is paused or a response is queued behind data in transit
+     * @param excused whether silence proves nothing, because reading is paused or a response is queued behind data in
+     *     transit
      */
     Action tick(boolean wrote, boolean read, boolean excused) {
         withoutWrite = wrote ? 1 : withoutWrite + 1;

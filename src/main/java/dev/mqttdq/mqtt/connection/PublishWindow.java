@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the broker's limits on everything that one connection publishes: messages and bytes in flight, open QoS 2 exchanges and rates.
- * Messages beyond them wait here, bounded by the windows of their senders. Senders are served round-robin, so a backlog cannot starve an alarm.
- * Belongs to the connection's I/O thread.
+ * Enforces the broker's limits on everything that one connection publishes: messages and bytes in flight, open QoS 2
+ * exchanges and rates. Messages beyond them wait here, bounded by the windows of their senders. Senders are served
+ * round-robin, so a backlog cannot starve an alarm. Belongs to the connection's I/O thread.
  */
 public final class PublishWindow {
 
@@ -97,8 +97,9 @@ public final class PublishWindow {
     }
 
     /**
-     * Sends a SUBSCRIBE or UNSUBSCRIBE once the messages in flight are acknowledged, and ahead of the waiting ones. A broker may close the connection
-     * on either. If both were unanswered, each would keep clearing the other of suspicion, and neither would ever get through.
+     * Sends a SUBSCRIBE or UNSUBSCRIBE once the messages in flight are acknowledged, and ahead of the waiting ones. A
+     * broker may close the connection on either. If both were unanswered, each would keep clearing the other of
+     * suspicion, and neither would ever get through.
      */
     void request(Runnable send) {
         requests.add(send);

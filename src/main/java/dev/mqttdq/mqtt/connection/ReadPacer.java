@@ -4,15 +4,18 @@ import dev.mqttdq.message.Qos;
 import java.time.Duration;
 
 /**
- * Decides how long a connection pauses between reads. Brokers write packets one by one; under load, a pause turns them into batches
- * that share an fsync. Belongs to the connection's thread.
+ * Decides how long a connection pauses between reads. Brokers write packets one by one; under load, a pause turns them
+ * into batches that share an fsync. Belongs to the connection's thread.
  */
 final class ReadPacer {
 
     static final long SHORT_PAUSE = Duration.ofMillis(1).toNanos();
     static final long LONG_PAUSE = Duration.ofMillis(5).toNanos();
 
-    /** A broker sends at most one in-flight window per pause. With this window, the long pause still allows 100,000 messages/s. */
+    /**
+     * A broker sends at most one in-flight window per pause. With this window, the long pause still allows 100,000
+     * messages/s.
+     */
     static final int LARGE_WINDOW = 500;
 
     /** Below this many messages per read, the long pause would add latency and save little. */

@@ -23,7 +23,10 @@ final class ReplyListeners {
         bySender.remove(sender);
     }
 
-    /** Passes on the replies, and returns the rest. A reply that needs an acknowledgement belongs to a subscriber as well. */
+    /**
+     * Passes on the replies, and returns the rest. A reply that needs an acknowledgement belongs to a subscriber as
+     * well.
+     */
     List<InboundPublish> extract(List<InboundPublish> messages) {
         if (bySender.isEmpty()) {
             return messages;

@@ -17,8 +17,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves the host name and reads the certificate files again for each connection attempt. Concurrent attempts for one broker share
- * that lookup, so a slow DNS server occupies at most one thread per broker. Thread-safe.
+ * Resolves the host name and reads the certificate files again for each connection attempt. Concurrent attempts for one
+ * broker share that lookup, so a slow DNS server occupies at most one thread per broker. Thread-safe.
  */
 public final class TargetResolver {
 

@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Re-authenticates an open connection when its token file changes (MQTT 5.0 section 4.12.1). Messages keep flowing meanwhile, and the
- * users of a shared connection notice nothing. Belongs to the connection's I/O thread, and ends with its channel.
+ * Re-authenticates an open connection when its token file changes (MQTT 5.0 section 4.12.1). Messages keep flowing
+ * meanwhile, and the users of a shared connection notice nothing. Belongs to the connection's I/O thread, and ends with
+ * its channel.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class TokenRenewal extends ChannelInboundHandlerAdapter {

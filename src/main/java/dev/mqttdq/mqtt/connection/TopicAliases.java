@@ -8,12 +8,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outgoing topic aliases of one connection. Once all are taken, a topic gets the least recently used one only if it repeats and
- * is twice as frequent as that alias's topic: with more topics than aliases, plain LRU
- * would evict each one just before it is needed.
+ * The outgoing topic aliases of one connection. Once all are taken, a topic gets the least recently used one only if it
+ * repeats and is twice as frequent as that alias's topic: with more topics than aliases, plain LRU would evict each one
+ * just before it is needed.
  *
- * <p>Only an acknowledgement proves that the broker has read an alias. A broker over its quota may drop a QoS 0 message first, and the
- * alias would keep its previous topic. So QoS 0 messages use established aliases, and define none.
+ * <p>Only an acknowledgement proves that the broker has read an alias. A broker over its quota may drop a QoS 0 message
+ * first, and the alias would keep its previous topic. So QoS 0 messages use established aliases, and define none.
  */
 final class TopicAliases {
 

@@ -3,9 +3,9 @@ package dev.mqttdq.mqtt.connection;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Distinguishes a slow transfer from a dead link. Bytes that the socket has accepted can sit in kernel, modem and proxy buffers,
- * where their progress is invisible, so they are allowed the time they need at a minimum rate. Only the bytes ahead of the next
- * expected response count: further writes to a dead link do not postpone its detection.
+ * Distinguishes a slow transfer from a dead link. Bytes that the socket has accepted can sit in kernel, modem and proxy
+ * buffers, where their progress is invisible, so they are allowed the time they need at a minimum rate. Only the bytes
+ * ahead of the next expected response count: further writes to a dead link do not postpone its detection.
  *
  * <p>Positions are byte offsets in the outgoing stream.
  */
@@ -25,7 +25,8 @@ final class TransferProgress {
      * Records a sample and returns whether data may still be in transit.
      *
      * @param confirmedNow the end of the last packet that the broker responded to
-     * @param acceptedNow how far the socket has accepted data, up to the end of the next packet that requires a response
+     * @param acceptedNow how far the socket has accepted data, up to the end of the next packet that requires a
+     *     response
      */
     boolean sample(long confirmedNow, long acceptedNow, long nowNanos) {
         if (confirmedNow > confirmed || acceptedNow > accepted) {

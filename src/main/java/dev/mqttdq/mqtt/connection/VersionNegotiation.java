@@ -8,10 +8,10 @@ import dev.mqttdq.mqtt.packet.ReasonCodes;
 import java.time.Duration;
 
 /**
- * The fallback from MQTT 5 to 3.1.1 within one connection attempt. Some 3.1.1 brokers close the connection or stay silent instead of
- * refusing the version, but so does a proxy in front of an MQTT 5 broker that is down. A needless downgrade would hide rejections and
- * lose retain flags and properties, so in that case MQTT 5 is retried once the broker is known to be up. Belongs to the connection's
- * I/O thread.
+ * The fallback from MQTT 5 to 3.1.1 within one connection attempt. Some 3.1.1 brokers close the connection or stay
+ * silent instead of refusing the version, but so does a proxy in front of an MQTT 5 broker that is down. A needless
+ * downgrade would hide rejections and lose retain flags and properties, so in that case MQTT 5 is retried once the
+ * broker is known to be up. Belongs to the connection's I/O thread.
  */
 final class VersionNegotiation {
 
@@ -82,7 +82,10 @@ final class VersionNegotiation {
                 : "";
     }
 
-    /** The broker has accepted the CONNECT. Returns whether to use this connection; otherwise the negotiation needs another. */
+    /**
+     * The broker has accepted the CONNECT. Returns whether to use this connection; otherwise the negotiation needs
+     * another.
+     */
     boolean accepted() {
         if (step == Step.PROBE_V4) {
             step = Step.RETRY_V5;

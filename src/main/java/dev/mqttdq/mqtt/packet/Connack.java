@@ -7,7 +7,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The limits that a broker announced when it accepted a connection (MQTT 5.0 section 3.2); valid for that connection only.
+ * The limits that a broker announced when it accepted a connection (MQTT 5.0 section 3.2); valid for that connection
+ * only.
  *
  * @param receiveMaximum maximum number of unacknowledged QoS 1 and 2 messages
  * @param maximumPacketSize largest packet it accepts, in bytes
@@ -37,7 +38,9 @@ public record Connack(
         public static final Features ALL = new Features(ProtocolVersion.V5, true, true, null);
     }
 
-    /** Before MQTT 5 a broker cannot announce a limit. Mosquitto allows 20, and acknowledges and drops further messages. */
+    /**
+     * Before MQTT 5 a broker cannot announce a limit. Mosquitto allows 20, and acknowledges and drops further messages.
+     */
     private static final int MAX_OPEN_QOS2_BEFORE_V5 = 20;
 
     /** No limit but those of MQTT itself, as with every broker of MQTT 3.1 and 3.1.1. */

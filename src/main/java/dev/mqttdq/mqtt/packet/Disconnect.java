@@ -21,7 +21,10 @@ public record Disconnect(
         int ownPublishes,
         int foreignPublishes,
         @Nullable String subscribing) {
-    /** A request is suspected of closing connections once it was unanswered at so many closes. A bad link explains fewer. */
+    /**
+     * A request is suspected of closing connections once it was unanswered at so many closes. A bad link explains
+     * fewer.
+     */
     public static final int CLOSES_FOR_SUSPICION = 5;
 
     /** The peer may be the broker or anything in front of it. */

@@ -17,11 +17,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes only complete, bounded packets to Netty's decoder, starting with CONNACK. That decoder trusts the lengths inside a packet, so
- * the handler after it must check that it produced {@link #passed} packets.
+ * Passes only complete, bounded packets to Netty's decoder, starting with CONNACK. That decoder trusts the lengths
+ * inside a packet, so the handler after it must check that it produced {@link #passed} packets.
  *
- * <p>A PUBLISH that is too large or undecodable is skipped and emitted as an {@link InboundPublish} without content. It has to be
- * acknowledged: otherwise the broker would redeliver it for ever, ahead of all other messages.
+ * <p>A PUBLISH that is too large or undecodable is skipped and emitted as an {@link InboundPublish} without content. It
+ * has to be acknowledged: otherwise the broker would redeliver it for ever, ahead of all other messages.
  */
 public final class MqttFrameDecoder extends ByteToMessageDecoder {
 

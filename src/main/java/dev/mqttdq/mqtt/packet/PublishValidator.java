@@ -6,14 +6,17 @@ import io.netty.handler.codec.CorruptedFrameException;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the PUBLISH packets on which Netty's decoder would fail. It cannot resume after a failure, so they must not reach it. */
+/**
+ * Finds the PUBLISH packets on which Netty's decoder would fail. It cannot resume after a failure, so they must not
+ * reach it.
+ */
 final class PublishValidator {
 
     private PublishValidator() {}
 
     /**
-     * Returns the reason to skip a packet, or null to decode it. A structurally broken QoS 0 packet is left to close the connection,
-     * because it is not redelivered.
+     * Returns the reason to skip a packet, or null to decode it. A structurally broken QoS 0 packet is left to close
+     * the connection, because it is not redelivered.
      */
     static @Nullable Defect check(ByteBuf packet, boolean v5) {
         boolean redelivered = (packet.readByte() & 0b110) != 0;
@@ -34,7 +37,9 @@ final class PublishValidator {
         }
     }
 
-    /** Returns whether there is a Topic Alias. Accepts every property of MQTT 5.0 section 2.2.2.2, as the decoder does. */
+    /**
+     * Returns whether there is a Topic Alias. Accepts every property of MQTT 5.0 section 2.2.2.2, as the decoder does.
+     */
     private static boolean scanProperties(ByteBuf properties) {
         boolean aliased = false;
         while (properties.isReadable()) {

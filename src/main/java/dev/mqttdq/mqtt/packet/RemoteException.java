@@ -181,7 +181,9 @@ public class RemoteException extends RuntimeException {
                 Kind.REAUTHENTICATION);
     }
 
-    /** Whether the failed attempt may have started a new, empty session, which the next CONNACK would report as present. */
+    /**
+     * Whether the failed attempt may have started a new, empty session, which the next CONNACK would report as present.
+     */
     public boolean mayHaveStartedSession() {
         return kind == Kind.UNANSWERED_CONNECT;
     }

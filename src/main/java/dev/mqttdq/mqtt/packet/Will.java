@@ -3,7 +3,10 @@ package dev.mqttdq.mqtt.packet;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The message that the broker publishes, retained, if the connection ends without DISCONNECT (MQTT 5.0 section 3.1.2.5). */
+/**
+ * The message that the broker publishes, retained, if the connection ends without DISCONNECT (MQTT 5.0 section
+ * 3.1.2.5).
+ */
 public record Will(String topic, byte[] payload) {
 
     @Override

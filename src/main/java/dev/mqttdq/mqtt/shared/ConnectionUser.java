@@ -8,7 +8,10 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.util.Objects;
 
-/** One user's handle on a {@link SharedConnection}. Like any {@link MqttConnection}, it is over when that connection closes. */
+/**
+ * One user's handle on a {@link SharedConnection}. Like any {@link MqttConnection}, it is over when that connection
+ * closes.
+ */
 abstract class ConnectionUser implements MqttConnection {
 
     final SharedConnection shared;
@@ -20,7 +23,10 @@ abstract class ConnectionUser implements MqttConnection {
         this.settings = settings;
     }
 
-    /** Whether a connection with these settings can serve this user. This and the next three methods run on the shared thread. */
+    /**
+     * Whether a connection with these settings can serve this user. This and the next three methods run on the shared
+     * thread.
+     */
     boolean accepts(ConnectionSettings open) {
         return open.broker().equals(settings.broker());
     }

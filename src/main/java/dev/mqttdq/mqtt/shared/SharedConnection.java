@@ -18,11 +18,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets several users share one {@link BrokerConnection} at a time, for brokers that count connections or bind a client ID to a device.
- * The first user opens it and the last one closes it. When it ends, every user is notified and joins again after its own back-off.
+ * Lets several users share one {@link BrokerConnection} at a time, for brokers that count connections or bind a client
+ * ID to a device. The first user opens it and the last one closes it. When it ends, every user is notified and joins
+ * again after its own back-off.
  *
- * <p>Limits and deadlines belong to the connection, inbound flow control to its {@link SharedSession}, and the will to this class.
- * Belongs to one I/O thread.
+ * <p>Limits and deadlines belong to the connection, inbound flow control to its {@link SharedSession}, and the will to
+ * this class. Belongs to one I/O thread.
  */
 public final class SharedConnection {
 

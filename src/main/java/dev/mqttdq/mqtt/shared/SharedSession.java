@@ -22,13 +22,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The inbound side of one shared connection: routes messages to the subscribers, and acknowledges each, in order, once all its
- * receivers have. Messages are dispatched only while every member of the broker session is present and has room, because one that is
- * restarting must not lose its messages to the others.
+ * The inbound side of one shared connection: routes messages to the subscribers, and acknowledges each, in order, once
+ * all its receivers have. Messages are dispatched only while every member of the broker session is present and has
+ * room, because one that is restarting must not lose its messages to the others.
  *
- * <p>Until then they are held, and beyond {@link #MAX_HELD_BYTES} reading stops. That also stops the responses that publishers need,
- * and with a full disk they are the only way to free space. So after {@link #STALL_SECONDS}, reading resumes and further messages are
- * skipped without acknowledgement. A reconnect makes the broker redeliver them when there is room again.
+ * <p>Until then they are held, and beyond {@link #MAX_HELD_BYTES} reading stops. That also stops the responses that
+ * publishers need, and with a full disk they are the only way to free space. So after {@link #STALL_SECONDS}, reading
+ * resumes and further messages are skipped without acknowledgement. A reconnect makes the broker redeliver them when
+ * there is room again.
  *
  * <p>Belongs to the connection's I/O thread.
  */
@@ -174,7 +175,10 @@ final class SharedSession implements MessageListener {
         }
     }
 
-    /** Waits until all members are present, because the broker has one subscription for a filter that has moved between two. */
+    /**
+     * Waits until all members are present, because the broker has one subscription for a filter that has moved between
+     * two.
+     */
     void unsubscribe(SharedSubscriber subscriber, List<String> filters, Consumer<@Nullable RemoteException> result) {
         deferred.add(new Unsubscribe(subscriber, filters, result));
         advance();

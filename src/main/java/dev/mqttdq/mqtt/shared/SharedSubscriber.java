@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A subscriber on a {@link SharedConnection}. The {@link SharedSession} routes its messages and orders its acknowledgements. */
+/**
+ * A subscriber on a {@link SharedConnection}. The {@link SharedSession} routes its messages and orders its
+ * acknowledgements.
+ */
 public final class SharedSubscriber extends ConnectionUser implements SubscribingConnection {
 
     private record Attachment(BrokerConnection connection, SharedSession session) {}

@@ -41,7 +41,9 @@ public final class Causes {
 
     private Causes() {}
 
-    /** Describes the root cause of a failure, in which the TLS library or the operating system names the real problem. */
+    /**
+     * Describes the root cause of a failure, in which the TLS library or the operating system names the real problem.
+     */
     public static String deepest(Throwable failure) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
         String message = cause.getMessage();

@@ -21,7 +21,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** Tracks the expiry of the certificates of brokers, the listener and SSL bundles, and logs when one is near. Thread-safe. */
+/**
+ * Tracks the expiry of the certificates of brokers, the listener and SSL bundles, and logs when one is near.
+ * Thread-safe.
+ */
 @Component
 public final class Certificates implements RuntimeWarnings {
 
@@ -66,7 +69,8 @@ public final class Certificates implements RuntimeWarnings {
     }
 
     /**
-     * Returns the earliest expiry of this site's own certificates. That of a common broker would be the same at all sites, and hide later dates.
+     * Returns the earliest expiry of this site's own certificates. That of a common broker would be the same at all
+     * sites, and hide later dates.
      */
     public Optional<Instant> earliest() {
         return expiries.stream()

@@ -56,8 +56,8 @@ final class ClientTls {
     }
 
     /**
-     * Fails if the server's certificate has no subject alternative name. Java would fall back to the common name, which RFC 9525
-     * forbids, because CAs do not validate it.
+     * Fails if the server's certificate has no subject alternative name. Java would fall back to the common name, which
+     * RFC 9525 forbids, because CAs do not validate it.
      */
     static void requireNames(SSLSession session, BrokerSettings broker) throws IOException, CertificateException {
         X509Certificate server = (X509Certificate) session.getPeerCertificates()[0];

@@ -9,7 +9,10 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Presents one key of a store with several, such as an HSM. Spring applies a bundle's {@code key.alias} only to servers. */
+/**
+ * Presents one key of a store with several, such as an HSM. Spring applies a bundle's {@code key.alias} only to
+ * servers.
+ */
 final class SelectedKey extends X509ExtendedKeyManager {
 
     private final X509ExtendedKeyManager store;

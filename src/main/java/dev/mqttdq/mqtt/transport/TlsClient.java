@@ -31,8 +31,8 @@ import org.springframework.boot.ssl.SslOptions;
 /**
  * Secures connections with one set of certificates, and resumes their TLS sessions. Thread-safe.
  *
- * <p>Java caches one session per host and port, and uses a TLS 1.3 ticket once, so only one of several connections would resume. An
- * engine's port is only that cache key, so each client ID gets a slot number in its place.
+ * <p>Java caches one session per host and port, and uses a TLS 1.3 ticket once, so only one of several connections
+ * would resume. An engine's port is only that cache key, so each client ID gets a slot number in its place.
  */
 public final class TlsClient {
 
@@ -124,7 +124,10 @@ public final class TlsClient {
         return new Handler(engine, broker, key, slot);
     }
 
-    /** Offers a session only once unless {@link #keepSession} is called, so that a server that cannot resume gets a full handshake. */
+    /**
+     * Offers a session only once unless {@link #keepSession} is called, so that a server that cannot resume gets a full
+     * handshake.
+     */
     public final class Handler extends SslHandler {
 
         private final BrokerSettings broker;

@@ -28,8 +28,8 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.stereotype.Component;
 
 /**
- * Keeps a {@link TlsClient} for each broker until its TLS settings or files change. A resumed session skips the certificates, so
- * rotated ones need a client without sessions. Thread-safe.
+ * Keeps a {@link TlsClient} for each broker until its TLS settings or files change. A resumed session skips the
+ * certificates, so rotated ones need a client without sessions. Thread-safe.
  */
 @Component
 public final class TlsClients {
@@ -138,7 +138,9 @@ public final class TlsClients {
         return entry.client();
     }
 
-    /** A client that resumes no earlier session, and so sees the server's current certificate. May wait for the disk. */
+    /**
+     * A client that resumes no earlier session, and so sees the server's current certificate. May wait for the disk.
+     */
     public TlsClient withoutSessions(BrokerSettings broker) throws IOException {
         try {
             SslSettings ssl = broker.ssl();
@@ -152,7 +154,10 @@ public final class TlsClients {
         }
     }
 
-    /** The current version of the bundle that the settings name; each reload yields another object. Null if they name none. */
+    /**
+     * The current version of the bundle that the settings name; each reload yields another object. Null if they name
+     * none.
+     */
     public @Nullable SslBundle bundle(SslSettings ssl) throws IOException {
         String name = ssl.bundle();
         if (name == null || !ssl.enable()) {
@@ -183,7 +188,10 @@ public final class TlsClients {
         return entry == null ? List.of() : entry.client().expiries();
     }
 
-    /** The certificates of the bundles' own keys, including those of the listener, the HTTP server and Kafka. May wait for an HSM. */
+    /**
+     * The certificates of the bundles' own keys, including those of the listener, the HTTP server and Kafka. May wait
+     * for an HSM.
+     */
     List<CertificateExpiry> bundleExpiries() {
         List<CertificateExpiry> all = new ArrayList<>();
         for (String name : bundles.getBundleNames()) {

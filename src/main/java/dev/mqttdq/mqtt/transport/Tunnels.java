@@ -26,7 +26,10 @@ public final class Tunnels {
 
     private Tunnels() {}
 
-    /** Returns the address that a proxy should connect to. It is given the name as such, which it may be the only one to know. */
+    /**
+     * Returns the address that a proxy should connect to. It is given the name as such, which it may be the only one to
+     * know.
+     */
     public static InetSocketAddress destination(ServerAddress broker) {
         return NetUtil.createByteArrayFromIpAddressString(broker.host()) == null
                 ? InetSocketAddress.createUnresolved(broker.host(), broker.port())

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A subscription that is attached to a queue, with its messages in flight and its free capacity. Confined to the queue's loop. */
+/**
+ * A subscription that is attached to a queue, with its messages in flight and its free capacity. Confined to the
+ * queue's loop.
+ */
 public final class Consumer {
 
     /** The most messages to read from the disk at a time for one consumer. */
@@ -31,7 +34,10 @@ public final class Consumer {
     /** The unacknowledged messages by offset, in the order of sending. */
     private final Map<Long, Sent> unanswered = new LinkedHashMap<>();
 
-    /** Messages whose acknowledgement has timed out. They were redelivered to others, but count against its window until it responds. */
+    /**
+     * Messages whose acknowledgement has timed out. They were redelivered to others, but count against its window until
+     * it responds.
+     */
     private final Set<Late> overdue = new HashSet<>();
 
     private int appetite = MAX_AT_ONCE;
@@ -118,8 +124,8 @@ public final class Consumer {
     }
 
     /**
-     * Removes all messages in flight, and returns their attempts by offset. It also releases the subscriber and its connection, because
-     * the history of a rejected message may reference this consumer for long.
+     * Removes all messages in flight, and returns their attempts by offset. It also releases the subscriber and its
+     * connection, because the history of a rejected message may reference this consumer for long.
      */
     SortedMap<Long, Integer> abandon() {
         subscriber = null;

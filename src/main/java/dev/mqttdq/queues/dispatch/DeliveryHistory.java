@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Tracks the offsets of messages that were offered but not consumed, and holds back those that no consumer can take now. Beyond {@link
- * #MOST}, the oldest entries are evicted and count as never delivered. Confined to the queue's loop.
+ * Tracks the offsets of messages that were offered but not consumed, and holds back those that no consumer can take
+ * now. Beyond {@link #MOST}, the oldest entries are evicted and count as never delivered. Confined to the queue's loop.
  */
 final class DeliveryHistory {
 
@@ -35,7 +35,8 @@ final class DeliveryHistory {
      * The delivery history of one message.
      *
      * @param attempts the number of deliveries
-     * @param excluded the consumers that rejected it or could not receive it in this round; each is tried once before the message waits
+     * @param excluded the consumers that rejected it or could not receive it in this round; each is tried once before
+     *     the message waits
      * @param until the loop's time at which the next round begins
      */
     record DeliveryState(long offset, int attempts, Failures failures, Set<Consumer> excluded, long until) {
@@ -44,7 +45,10 @@ final class DeliveryHistory {
             excluded = Set.copyOf(excluded);
         }
 
-        /** Creates the entry of a message that any consumer may get: it is new, its consumer disconnected, or its delay has passed. */
+        /**
+         * Creates the entry of a message that any consumer may get: it is new, its consumer disconnected, or its delay
+         * has passed.
+         */
         static DeliveryState dueToAnyone(long offset, int attempts, Failures failures) {
             return new DeliveryState(offset, attempts, failures, Set.of(), 0);
         }
@@ -69,8 +73,9 @@ final class DeliveryHistory {
     }
 
     /**
-     * The failures that count towards {@code max_deliveries}. A consumer's repeated failure counts only after all other eligible
-     * consumers have failed too, so that one broken worker cannot exhaust a message for which healthy ones have no room yet.
+     * The failures that count towards {@code max_deliveries}. A consumer's repeated failure counts only after all other
+     * eligible consumers have failed too, so that one broken worker cannot exhaust a message for which healthy ones
+     * have no room yet.
      *
      * @param waits how often it was delayed
      * @param clients those that have failed it

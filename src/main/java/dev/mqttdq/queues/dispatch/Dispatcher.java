@@ -31,17 +31,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Delivers each message of a queue to one consumer at a time, until one acknowledges it.
  *
- * <p>It reads only as many messages as the consumers have room for, and returns any without a taker to the store at once. Only the offset
- * of a message in flight is kept; each further attempt reads it again.
+ * <p>It reads only as many messages as the consumers have room for, and returns any without a taker to the store at
+ * once. Only the offset of a message in flight is kept; each further attempt reads it again.
  *
- * <p>Messages keep their stored order if one consumer acknowledges all of them. A rejected message is offered to each other consumer with
- * room, then delayed, and then alternates with new messages. It therefore blocks no others unless {@link #MAX_HELD} are delayed. A
- * message that is too large for every client is delayed in the same way, which does not count as an attempt.
+ * <p>Messages keep their stored order if one consumer acknowledges all of them. A rejected message is offered to each
+ * other consumer with room, then delayed, and then alternates with new messages. It therefore blocks no others unless
+ * {@link #MAX_HELD} are delayed. A message that is too large for every client is delayed in the same way, which does
+ * not count as an attempt.
  *
- * <p>A message is duplicated if its consumer disconnects without acknowledging it, or the process ends before the settlement is durable.
- * It is dropped when it expires, and dead-lettered after {@code max_deliveries} failures. A failure is a rejection, or a disconnect while
- * it was the consumer's oldest message; prefetched messages do not count. Failures are counted in memory only. A hung consumer delays the
- * counting of other consumers' failures only briefly.
+ * <p>A message is duplicated if its consumer disconnects without acknowledging it, or the process ends before the
+ * settlement is durable. It is dropped when it expires, and dead-lettered after {@code max_deliveries} failures. A
+ * failure is a rejection, or a disconnect while it was the consumer's oldest message; prefetched messages do not count.
+ * Failures are counted in memory only. A hung consumer delays the counting of other consumers' failures only briefly.
  *
  * <p>Confined to the queue's loop.
  */
@@ -86,7 +87,10 @@ public final class Dispatcher {
         public final AtomicInteger inflight = new AtomicInteger();
     }
 
-    /** The loop, clock and random source, and the dead-letter store, which runs a callback once a dead letter is durable. */
+    /**
+     * The loop, clock and random source, and the dead-letter store, which runs a callback once a dead letter is
+     * durable.
+     */
     public record Context(
             TaskLoop loop,
             InstantSource wallClock,
@@ -138,8 +142,8 @@ public final class Dispatcher {
                 lost(consumer, offset, attempt);
             } else {
                 // A prefetched message has not failed.
-                history.remember(
-                        DeliveryState.dueToAnyone(offset, attempt, history.of(offset, 0).failures()));
+                history.remember(DeliveryState.dueToAnyone(
+                        offset, attempt, history.of(offset, 0).failures()));
                 store.release(offset);
             }
         });
@@ -148,8 +152,8 @@ public final class Dispatcher {
     }
 
     /**
-     * The message may have crashed its consumer. It keeps its position the first time, and is delayed afterwards so that it blocks no
-     * others.
+     * The message may have crashed its consumer. It keeps its position the first time, and is delayed afterwards so
+     * that it blocks no others.
      */
     private void lost(Consumer consumer, long offset, int attempt) {
         DeliveryState failed = failed(consumer, offset, attempt);
@@ -214,8 +218,8 @@ public final class Dispatcher {
     }
 
     /**
-     * Redelivers messages that exceeded {@code ack_timeout}, and schedules the next check. Only a consumer's oldest message counts as
-     * failed, because it may not have started on the others.
+     * Redelivers messages that exceeded {@code ack_timeout}, and schedules the next check. Only a consumer's oldest
+     * message counts as failed, because it may not have started on the others.
      */
     private void expire() {
         long timeout = settings.ackTimeout().toNanos();
@@ -332,7 +336,9 @@ public final class Dispatcher {
         offer(before, message.get());
     }
 
-    /** Offers a message to each consumer in turn. If none takes it, it is delayed, or stays on disk until one has room. */
+    /**
+     * Offers a message to each consumer in turn. If none takes it, it is delayed, or stays on disk until one has room.
+     */
     private void offer(DeliveryState known, BridgeMessage message) {
         DeliveryState before = known;
         long offset = before.offset();

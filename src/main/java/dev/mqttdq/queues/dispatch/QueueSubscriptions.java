@@ -18,16 +18,16 @@ public interface QueueSubscriptions {
     CompletableFuture<?> make(QueueTopic topic);
 
     /**
-     * Attaches a subscription as soon as its queue exists with the filter that the topic names. It survives the deletion and recreation
-     * of the queue. Messages may arrive before this returns.
+     * Attaches a subscription as soon as its queue exists with the filter that the topic names. It survives the
+     * deletion and recreation of the queue. Messages may arrive before this returns.
      *
      * @return to be run on unsubscribe or disconnect, which redelivers its messages in flight to others
      */
     Runnable subscribe(QueueTopic topic, Subscriber subscriber);
 
     /**
-     * One subscription of a connected client. It is called on the queue's loop and must not block. A few calls may follow its end, which
-     * it refuses.
+     * One subscription of a connected client. It is called on the queue's loop and must not block. A few calls may
+     * follow its end, which it refuses.
      */
     interface Subscriber {
 
@@ -39,7 +39,9 @@ public interface QueueSubscriptions {
             return false;
         }
 
-        /** Returns the consumer's limits, for relaying from peers; null if it receives only this instance's messages. */
+        /**
+         * Returns the consumer's limits, for relaying from peers; null if it receives only this instance's messages.
+         */
         default @Nullable Capacity capacity() {
             return null;
         }
@@ -63,9 +65,9 @@ public interface QueueSubscriptions {
      * @param form selects the topic of the delivery
      * @param message as published, but with the remaining Message Expiry Interval
      * @param attempt 1 for the first delivery to any consumer
-     * @param answer gets true for a PUBACK with reason code 0 or 16, which consumes the message, and false for any other, which offers it
-     *     to another subscriber. Thread-safe and non-blocking; ignored once the message is no longer this client's. It does not retain
-     *     the message.
+     * @param answer gets true for a PUBACK with reason code 0 or 16, which consumes the message, and false for any
+     *     other, which offers it to another subscriber. Thread-safe and non-blocking; ignored once the message is no
+     *     longer this client's. It does not retain the message.
      */
     record Delivery(
             long offset,

@@ -9,12 +9,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client subscribes to: {@code $queue/<name>}, {@code $queue/<name>/<filter>}, {@code $share/<name>/<filter>}, or the deprecated
- * {@code $q/<filter>}, which means the queue {@code /<filter>}.
+ * What a client subscribes to: {@code $queue/<name>}, {@code $queue/<name>/<filter>}, {@code $share/<name>/<filter>},
+ * or the deprecated {@code $q/<filter>}, which means the queue {@code /<filter>}.
  *
  * @param topic the whole topic filter of the SUBSCRIBE
  * @param filter the filter that the queue must have; null for any
- * @param shared whether it has the form of a shared subscription. Clients dispatch by its filter, which may be wider than the queue's.
+ * @param shared whether it has the form of a shared subscription. Clients dispatch by its filter, which may be wider
+ *     than the queue's.
  */
 public record QueueTopic(
         String topic, String name, @Nullable TopicFilter filter, boolean shared) {
@@ -60,7 +61,9 @@ public record QueueTopic(
                 : topic.substring(0, topic.length() - filter.value().length()) + original;
     }
 
-    /** Whether a queue may have this filter. MQTT advises against control characters, and they have no place in a log. */
+    /**
+     * Whether a queue may have this filter. MQTT advises against control characters, and they have no place in a log.
+     */
     private static boolean valid(String filter) {
         return TopicFilter.problemOf(filter).isEmpty()
                 && !MessageQueueSettings.isOfListener(filter)

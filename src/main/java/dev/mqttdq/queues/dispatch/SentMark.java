@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records in the catalog how far a queue has dispatched each priority, and when. After a restart, an unsettled message before the mark is
- * flagged as a redelivery, unless it was delayed beyond that time. The mark is not fsynced: it survives a crash of the process, but a
- * power failure may lose the last seconds. Confined to the queue's loop.
+ * Records in the catalog how far a queue has dispatched each priority, and when. After a restart, an unsettled message
+ * before the mark is flagged as a redelivery, unless it was delayed beyond that time. The mark is not fsynced: it
+ * survives a crash of the process, but a power failure may lose the last seconds. Confined to the queue's loop.
  */
 public final class SentMark {
 
@@ -64,8 +64,8 @@ public final class SentMark {
     }
 
     /**
-     * The part of {@code mqtt-dq-id} after the queue's ID. Offsets repeat after a backup is restored, so the arrival time is added.
-     * A message that an earlier release may have delivered keeps the ID it had then.
+     * The part of {@code mqtt-dq-id} after the queue's ID. Offsets repeat after a backup is restored, so the arrival
+     * time is added. A message that an earlier release may have delivered keeps the ID it had then.
      */
     String messageId(long offset, BridgeMessage message) {
         return offset < legacyEnd

@@ -25,8 +25,8 @@ public interface Instances {
     }
 
     /**
-     * Rendezvous hashing: the owner is the instance whose address has the highest hash with the name. That needs no election, and a
-     * changed peer list moves as few queues as possible.
+     * Rendezvous hashing: the owner is the instance whose address has the highest hash with the name. That needs no
+     * election, and a changed peer list moves as few queues as possible.
      */
     static ServerAddress owner(String queue, List<ServerAddress> instances) {
         return Collections.max(
@@ -90,7 +90,10 @@ public interface Instances {
         DEAD_LETTERS
     }
 
-    /** Sends dead letters to the queue's owner. Yields for each whether it was accepted, or fails if the batch must be retried. */
+    /**
+     * Sends dead letters to the queue's owner. Yields for each whether it was accepted, or fails if the batch must be
+     * retried.
+     */
     CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters);
 
     /** Sends a request to the queue's owner; fails with a readable cause if it does not respond. */

@@ -32,12 +32,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * Relays a peer's messages to one local consumer, over a dedicated connection with that consumer's subscription and limits. The peer sees
- * an ordinary consumer and alone provides the queue's guarantees: each acknowledgement is forwarded, and the connection closes with the
- * consumer.
+ * Relays a peer's messages to one local consumer, over a dedicated connection with that consumer's subscription and
+ * limits. The peer sees an ordinary consumer and alone provides the queue's guarantees: each acknowledgement is
+ * forwarded, and the connection closes with the consumer.
  *
- * <p>Messages for which the consumer has no room are buffered, bounded by its window and in bytes. They are discarded on a disconnect,
- * because the peer still has them. Confined to its loop, which runs on the connection's thread.
+ * <p>Messages for which the consumer has no room are buffered, bounded by its window and in bytes. They are discarded
+ * on a disconnect, because the peer still has them. Confined to its loop, which runs on the connection's thread.
  */
 public final class Relay implements ConnectionListener<SubscribingConnection>, MessageListener {
 

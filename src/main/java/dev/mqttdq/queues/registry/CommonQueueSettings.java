@@ -51,8 +51,9 @@ public record CommonQueueSettings(
     }
 
     /**
-     * The broker session of a queue. Each queue has its own share group, because otherwise queues and bridges with the same filter would
-     * split the messages between them. The group is the same on all instances, and has no forbidden characters (MQTT 5.0 section 4.8.2).
+     * The broker session of a queue. Each queue has its own share group, because otherwise queues and bridges with the
+     * same filter would split the messages between them. The group is the same on all instances, and has no forbidden
+     * characters (MQTT 5.0 section 4.8.2).
      */
     public LocalSubscription subscription(QueueDefinition definition, SessionStore sessions) {
         Selection wanted = Selection.of(definition.settings().topicFilter());

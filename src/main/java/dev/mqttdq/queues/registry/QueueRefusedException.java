@@ -10,7 +10,10 @@ public final class QueueRefusedException extends RuntimeException {
         NOT_FOUND,
         ALREADY_EXISTS,
         MAX_QUEUE_COUNT_REACHED,
-        /** The queue is declared in the configuration, its type would change, or queues would be disabled while some exist. */
+        /**
+         * The queue is declared in the configuration, its type would change, or queues would be disabled while some
+         * exist.
+         */
         BAD_REQUEST,
         NOT_ENABLED,
         /** Message queues have not started, or the request has timed out. */

@@ -27,23 +27,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The definitions and IDs of all queues, whether created through the API or declared in the configuration. An API change is durable when
- * its method returns, or has no effect. A queue keeps its ID, and so its messages, for as long as it exists, whichever source defines it.
+ * The definitions and IDs of all queues, whether created through the API or declared in the configuration. An API
+ * change is durable when its method returns, or has no effect. A queue keeps its ID, and so its messages, for as long
+ * as it exists, whichever source defines it.
  *
- * <p>A declared queue that is removed from the configuration stays as an API-created one, so that omitting a line deletes no messages. A
- * queue that another names in {@code renamed_from} continues under the new name. An API-created queue that is declared later becomes a
- * declared one. If the configuration has another filter or last-value flag than the existing queue of that name, the queue stays unchanged,
- * and {@link #problems} reports it.
+ * <p>A declared queue that is removed from the configuration stays as an API-created one, so that omitting a line
+ * deletes no messages. A queue that another names in {@code renamed_from} continues under the new name. An API-created
+ * queue that is declared later becomes a declared one. If the configuration has another filter or last-value flag than
+ * the existing queue of that name, the queue stays unchanged, and {@link #problems} reports it.
  *
  * <p>A declared filter with {@link SitePlaceholders} follows the site when that is renamed or copied.
  *
  * <p>Options set through the API override the configured ones until both are equal again.
  *
- * <p>A damaged file never prevents startup: it is moved aside, its readable entries are used, and {@link #problems} reports it. The
- * directories of the lost queues are then orphaned, and must not be deleted.
+ * <p>A damaged file never prevents startup: it is moved aside, its readable entries are used, and {@link #problems}
+ * reports it. The directories of the lost queues are then orphaned, and must not be deleted.
  *
- * <p>An API change throws {@link QueueRefusedException} if it is not allowed, or {@link StorageException} if the disk fails. One thread
- * makes changes; any thread may read.
+ * <p>An API change throws {@link QueueRefusedException} if it is not allowed, or {@link StorageException} if the disk
+ * fails. One thread makes changes; any thread may read.
  */
 public final class QueueRegistry {
 
@@ -116,7 +117,9 @@ public final class QueueRegistry {
                 new RegistryFile(catalog, KEY).read(configured, null).queues().values());
     }
 
-    /** False until a shared registry has been synchronized with the loaded catalog; queues may be missing until then. */
+    /**
+     * False until a shared registry has been synchronized with the loaded catalog; queues may be missing until then.
+     */
     public boolean isLoaded() {
         return loaded || !file.isShared();
     }
@@ -256,8 +259,8 @@ public final class QueueRegistry {
     }
 
     /**
-     * Applies a new configuration, which adds and changes queues but never removes one. If the write fails, the changes still apply, and
-     * are stored by {@link #store} or with the next change.
+     * Applies a new configuration, which adds and changes queues but never removes one. If the write fails, the changes
+     * still apply, and are stored by {@link #store} or with the next change.
      */
     public void configured(MessageQueuesSettings settings) {
         configured = settings;
@@ -436,7 +439,10 @@ public final class QueueRegistry {
         }
     }
 
-    /** Whether a queue will have this ID after a restart. Until then it must not accept messages, because they could not be found again. */
+    /**
+     * Whether a queue will have this ID after a restart. Until then it must not accept messages, because they could not
+     * be found again.
+     */
     public boolean isOnDisk(QueueDefinition queue) {
         return onDisk.queues().values().stream().anyMatch(known -> known.id().equals(queue.id()));
     }

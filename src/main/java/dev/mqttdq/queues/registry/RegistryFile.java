@@ -25,7 +25,8 @@ import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The storage of the {@link QueueRegistry}: one JSON file that is always replaced as a whole, with its last versions beside it.
+ * The storage of the {@link QueueRegistry}: one JSON file that is always replaced as a whole, with its last versions
+ * beside it.
  *
  * <pre>
  * {

@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Small documents by key: sessions, queue definitions, history. A key is a name, optionally after a group and a slash. Methods may
- * block and throw {@code StorageException}. Thread-safe, with one writer for each key.
+ * Small documents by key: sessions, queue definitions, history. A key is a name, optionally after a group and a slash.
+ * Methods may block and throw {@code StorageException}. Thread-safe, with one writer for each key.
  */
 public interface Catalog {
 
@@ -36,7 +36,10 @@ public interface Catalog {
     /** Where an operator finds the document. */
     String locate(String key);
 
-    /** Whether other instances write here too. A shared catalog is empty until it has loaded, which precedes any ownership. */
+    /**
+     * Whether other instances write here too. A shared catalog is empty until it has loaded, which precedes any
+     * ownership.
+     */
     default boolean isShared() {
         return false;
     }
@@ -52,8 +55,9 @@ public interface Catalog {
     }
 
     /**
-     * Replaces a document atomically and durably, also among several writers. A shared catalog does not block, keeps the order of calls,
-     * and may call the function several times on another thread. An exception from the function fails the result.
+     * Replaces a document atomically and durably, also among several writers. A shared catalog does not block, keeps
+     * the order of calls, and may call the function several times on another thread. An exception from the function
+     * fails the result.
      */
     default CompletableFuture<Void> update(String key, Function<Optional<byte[]>, byte[]> change) {
         return CompletableFuture.runAsync(() -> write(key, change.apply(read(key)), Durability.DURABLE), Runnable::run);

@@ -16,14 +16,14 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * The time base of message ages: the wall clock without the steps observed while running. Downtime counts as age, unless
- * the wall clock cannot have been right. Thread-safe.
+ * The time base of message ages: the wall clock without the steps observed while running. Downtime counts as age,
+ * unless the wall clock cannot have been right. Thread-safe.
  *
  * <ul>
  *   <li>A step belongs to the messages stamped since the start, which keep their age. Earlier messages keep their
  *       wall-clock time.
- *   <li>A wall clock before the build's date or the last known time is wrong. The messages that it stamps age only while
- *       the service runs, until the wall clock is plausible.
+ *   <li>A wall clock before the build's date or the last known time is wrong. The messages that it stamps age only
+ *       while the service runs, until the wall clock is plausible.
  * </ul>
  */
 public final class MessageClock implements AgeClock, AutoCloseable {

@@ -12,8 +12,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link VersionedProperties} document whose entries may have different writers. A change is visible at once and is merged into the
- * stored document; after a failure, it is saved with the next change or {@link #retry}. Thread-safe.
+ * A {@link VersionedProperties} document whose entries may have different writers. A change is visible at once and is
+ * merged into the stored document; after a failure, it is saved with the next change or {@link #retry}. Thread-safe.
  */
 public final class StoredProperties {
     private final Catalog catalog;
@@ -84,7 +84,9 @@ public final class StoredProperties {
         }
     }
 
-    /** Saves the changes of a failed write again, without reporting another failure. Returns whether all are saved now. */
+    /**
+     * Saves the changes of a failed write again, without reporting another failure. Returns whether all are saved now.
+     */
     public synchronized boolean retry() {
         if (failing) {
             save(reason -> {});

@@ -10,7 +10,8 @@ public final class VersionedJson {
     private VersionedJson() {}
 
     /**
-     * Checks the version before the caller looks at any other field, so that a newer document is never taken for a corrupt one.
+     * Checks the version before the caller looks at any other field, so that a newer document is never taken for a
+     * corrupt one.
      *
      * @param name of the document, for the error
      * @throws StorageException of kind NEWER if its version is above the supported one

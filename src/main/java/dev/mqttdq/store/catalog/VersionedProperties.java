@@ -12,7 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A state document in Java properties syntax. Its first line is the comment {@code #version=<n>}, which cannot collide with a key.
+ * A state document in Java properties syntax. Its first line is the comment {@code #version=<n>}, which cannot collide
+ * with a key.
  *
  * @param version 0 for a document without that line, as disk formats 1 and 2 have them
  */

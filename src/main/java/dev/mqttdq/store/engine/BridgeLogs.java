@@ -8,14 +8,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tracks which logs belong to which bridge, across renames and changes of the partition count. A bridge's logs are identified
- * together by one root ID. Methods may block and throw {@code StorageException}; a failed call can be retried. Thread-safe.
+ * Tracks which logs belong to which bridge, across renames and changes of the partition count. A bridge's logs are
+ * identified together by one root ID. Methods may block and throw {@code StorageException}; a failed call can be
+ * retried. Thread-safe.
  */
 public interface BridgeLogs {
 
     /**
      * @param current the partitions that receive new messages
-     * @param earlier the partitions of earlier generations, oldest first; they are sent first, to keep the order per topic
+     * @param earlier the partitions of earlier generations, oldest first; they are sent first, to keep the order per
+     *     topic
      */
     record Layout(List<LogId> current, List<List<LogId>> earlier, LogId deadLetters) {
 
@@ -45,7 +47,10 @@ public interface BridgeLogs {
     /** The layout as it was last prepared. */
     Layout layout(LogId root);
 
-    /** The log of the delivered messages that are kept for a replay. It may not exist, and is no part of the {@link Layout}. */
+    /**
+     * The log of the delivered messages that are kept for a replay. It may not exist, and is no part of the
+     * {@link Layout}.
+     */
     LogId delivered(LogId root);
 
     boolean exists(LogId root);

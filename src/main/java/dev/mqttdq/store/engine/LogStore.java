@@ -5,7 +5,9 @@ import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.StorageException;
 import java.util.concurrent.Executor;
 
-/** Opens and deletes the logs of an {@link Engine}. Methods may block and throw {@code StorageException}. Thread-safe. */
+/**
+ * Opens and deletes the logs of an {@link Engine}. Methods may block and throw {@code StorageException}. Thread-safe.
+ */
 public interface LogStore {
 
     /**
@@ -21,7 +23,9 @@ public interface LogStore {
     /** Deletes a closed log if it exists. An interrupted deletion never brings back a settled message. */
     void delete(LogId id);
 
-    /** Equal for logs that share a device, and so are likely to hang together. Does not throw; the log need not exist. */
+    /**
+     * Equal for logs that share a device, and so are likely to hang together. Does not throw; the log need not exist.
+     */
     default String volume(LogId id) {
         return "";
     }

@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which instance runs each unit, which is a bridge or a queue. The defaults describe an engine whose data no other instance
- * can reach. Thread-safe, and non-blocking unless stated.
+ * Decides which instance runs each unit, which is a bridge or a queue. The defaults describe an engine whose data no
+ * other instance can reach. Thread-safe, and non-blocking unless stated.
  */
 public interface Ownership {
     Ownership EXCLUSIVE = new Ownership() {};
@@ -40,7 +40,10 @@ public interface Ownership {
         return isLocal(unit) ? Lease.PERMANENT : null;
     }
 
-    /** Whether this instance may purge or unsubscribe the unit now. Units that were never placed fall to the coordinator. */
+    /**
+     * Whether this instance may purge or unsubscribe the unit now. Units that were never placed fall to the
+     * coordinator.
+     */
     default boolean isLocal(LogId unit) {
         return true;
     }
@@ -67,7 +70,10 @@ public interface Ownership {
     /** Tells the other instances which version of some settings this one has applied. */
     default void announce(String subject, String digest) {}
 
-    /** Whether all instances announce the same. Until then, what is missing from the local configuration may be wanted elsewhere. */
+    /**
+     * Whether all instances announce the same. Until then, what is missing from the local configuration may be wanted
+     * elsewhere.
+     */
     default boolean isAgreed(String subject) {
         return true;
     }

@@ -9,11 +9,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable part of a partition: records under gapless offsets, and which of them are settled. It knows no keys, priorities or
- * limits.
+ * The durable part of a partition: records under gapless offsets, and which of them are settled. It knows no keys,
+ * priorities or limits.
  *
- * <p>Owned by the partition's thread. At most one append and one checkpoint are in flight, and reads continue meanwhile. A write
- * changes the visible state in the same task that completes its future; a failed write changes nothing.
+ * <p>Owned by the partition's thread. At most one append and one checkpoint are in flight, and reads continue
+ * meanwhile. A write changes the visible state in the same task that completes its future; a failed write changes
+ * nothing.
  */
 public interface PartitionLog {
 
@@ -23,7 +24,10 @@ public interface PartitionLog {
     /** A record with a verified checksum. */
     record Intact(StoredRecord record) implements Read {}
 
-    /** The records of {@code [from, to)} are unrecoverable. The range is empty after a repair; the caller then reads again. */
+    /**
+     * The records of {@code [from, to)} are unrecoverable. The range is empty after a repair; the caller then reads
+     * again.
+     */
     record Lost(long from, long to) implements Read {}
 
     /** Reads the unsettled records of a range through the partition, which counts any that turn out to be lost. */
@@ -42,8 +46,8 @@ public interface PartitionLog {
     }
 
     /**
-     * Reports the tags of all unsettled records, in order. A log whose reads are slow may store tags, and use the tagger for that until
-     * the next call.
+     * Reports the tags of all unsettled records, in order. A log whose reads are slow may store tags, and use the
+     * tagger for that until the next call.
      *
      * @param tagger null if the partition needs no tags
      */
@@ -77,8 +81,8 @@ public interface PartitionLog {
     long maxBatchBytes();
 
     /**
-     * Waits for another partition's fsync, if an append would have to wait for it anyway. Returns whether it has waited.
-     * The messages that arrived meanwhile can then join the batch.
+     * Waits for another partition's fsync, if an append would have to wait for it anyway. Returns whether it has
+     * waited. The messages that arrived meanwhile can then join the batch.
      */
     default boolean awaitFlush() {
         return false;
@@ -96,7 +100,10 @@ public interface PartitionLog {
     /** Marks {@code [from, to)} as lost, and returns how many of these records were unsettled. */
     long lose(long from, long to);
 
-    /** Makes all settlements so far survive a crash. A power failure may undo the last few while the log {@link #hasGrown}. */
+    /**
+     * Makes all settlements so far survive a crash. A power failure may undo the last few while the log
+     * {@link #hasGrown}.
+     */
     CompletableFuture<Void> checkpoint();
 
     /** Whether a checkpoint would free storage and so should not be delayed. */

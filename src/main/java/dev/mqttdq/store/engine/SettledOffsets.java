@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Which offsets of a partition are settled: all below a low-water mark, and ranges above it. The mark never passes an unsettled offset. Not thread-safe.
+ * Which offsets of a partition are settled: all below a low-water mark, and ranges above it. The mark never passes an
+ * unsettled offset. Not thread-safe.
  *
  * <pre>
  *  1  layout version, 1
@@ -118,7 +119,9 @@ public final class SettledOffsets {
         return target.array();
     }
 
-    /** @throws StorageException of kind CORRUPT if the bytes are truncated, of kind NEWER if a newer version wrote them */
+    /**
+     * @throws StorageException of kind CORRUPT if the bytes are truncated, of kind NEWER if a newer version wrote them
+     */
     public static SettledOffsets decode(byte[] encoded) {
         ByteBuffer source = ByteBuffer.wrap(encoded);
         try {

@@ -39,7 +39,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundles;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Stores all state in Kafka. It connects in the background, so that the service can start and report why Kafka is unavailable. */
+/**
+ * Stores all state in Kafka. It connects in the background, so that the service can start and report why Kafka is
+ * unavailable.
+ */
 public final class KafkaEngine implements Engine, AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(100);
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);

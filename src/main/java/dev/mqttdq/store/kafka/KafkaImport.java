@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.springframework.boot.ssl.SslBundles;
 
 /**
- * A Kafka deployment as the target of a migration. It owns every slot, and instances do not join until {@link #complete}. Methods
- * block and throw {@link StorageException}. Not thread-safe.
+ * A Kafka deployment as the target of a migration. It owns every slot, and instances do not join until
+ * {@link #complete}. Methods block and throw {@link StorageException}. Not thread-safe.
  */
 public final class KafkaImport implements AutoCloseable {
     static final String IN_PROGRESS = "migration/in-progress";

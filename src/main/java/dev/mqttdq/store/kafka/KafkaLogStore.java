@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Maps logs to Kafka partitions. A log's ID is {@code <unit>} for a queue, {@code <unit>#<topic>#<index>} for a bridge's partition,
- * {@code <unit>#dead} or {@code <unit>#delivered}. A topic is created before the catalog lists it, so a listed topic that is missing is an error.
+ * Maps logs to Kafka partitions. A log's ID is {@code <unit>} for a queue, {@code <unit>#<topic>#<index>} for a
+ * bridge's partition, {@code <unit>#dead} or {@code <unit>#delivered}. A topic is created before the catalog lists it,
+ * so a listed topic that is missing is an error.
  */
 final class KafkaLogStore implements LogStore {
     private static final String SEPARATOR = "#";
@@ -147,7 +148,9 @@ final class KafkaLogStore implements LogStore {
         }
     }
 
-    /** The topic's name is random, because an earlier such topic of this unit may have been adopted or be in the trash. */
+    /**
+     * The topic's name is random, because an earlier such topic of this unit may have been adopted or be in the trash.
+     */
     private String createSideTopic(LogId root, String kind) {
         String topic = units.get(root).id() + "." + kind + "-"
                 + UUID.randomUUID().toString().substring(0, 8);

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes topics that Kafka has recreated. A producer requests the metadata of a deleted topic for some minutes, which creates it
- * again if {@code auto.create.topics.enable} is set, and no client setting prevents that. Runs on one worker.
+ * Deletes topics that Kafka has recreated. A producer requests the metadata of a deleted topic for some minutes, which
+ * creates it again if {@code auto.create.topics.enable} is set, and no client setting prevents that. Runs on one
+ * worker.
  */
 final class RecreatedTopics {
     private static final Logger log = LoggerFactory.getLogger(RecreatedTopics.class);

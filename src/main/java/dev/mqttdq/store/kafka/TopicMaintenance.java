@@ -18,8 +18,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
 
 /**
- * The coordinator's periodic work: it adds slots, deletes unused topics, and rechecks topic settings. Other instances recheck only the
- * topics that they warn of. Runs on one worker.
+ * The coordinator's periodic work: it adds slots, deletes unused topics, and rechecks topic settings. Other instances
+ * recheck only the topics that they warn of. Runs on one worker.
  */
 final class TopicMaintenance implements Runnable {
     private final Topics topics;

@@ -1,4 +1,6 @@
-/** The Kafka engine: Kafka replicates the logs, a consumer group assigns owners, and transactions fence former owners. */
+/**
+ * The Kafka engine: Kafka replicates the logs, a consumer group assigns owners, and transactions fence former owners.
+ */
 @NullMarked
 package dev.mqttdq.store.kafka;
 

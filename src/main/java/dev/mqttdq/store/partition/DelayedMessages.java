@@ -3,9 +3,9 @@ package dev.mqttdq.store.partition;
 import java.util.TreeSet;
 
 /**
- * The ranks of messages that are not due before a time of their own. That time is kept for the {@value #MAX_TIMED} soonest, in about 7 MB.
- * The others take one bit each: they are all released when the first of them is due, and added again if their time has not come. Not
- * thread-safe.
+ * The ranks of messages that are not due before a time of their own. That time is kept for the {@value #MAX_TIMED}
+ * soonest, in about 7 MB. The others take one bit each: they are all released when the first of them is due, and added
+ * again if their time has not come. Not thread-safe.
  */
 final class DelayedMessages {
 

@@ -13,8 +13,8 @@ import org.springframework.util.Assert;
 /**
  * Tracks which messages of a partition are dispatched to its reader, and which is due next. Not thread-safe.
  *
- * <p>Due messages are ordered by their rank: the offset, minus 2<sup>{@value #PRIORITY_SHIFT}</sup> for each level of priority. The
- * rank of a settled or dispatched message is removed lazily, when it becomes the first of its set.
+ * <p>Due messages are ordered by their rank: the offset, minus 2<sup>{@value #PRIORITY_SHIFT}</sup> for each level of
+ * priority. The rank of a settled or dispatched message is removed lazily, when it becomes the first of its set.
  */
 final class DispatchedMessages {
 
@@ -30,7 +30,9 @@ final class DispatchedMessages {
     private final OffsetSet released = new OffsetSet();
     /** Due again, alternating with new messages, in the order of their release. */
     private final Set<Long> retried = new LinkedHashSet<>();
-    /** Due and never dispatched, although they are before {@link #nextOffset}: they have a priority, or were delayed. */
+    /**
+     * Due and never dispatched, although they are before {@link #nextOffset}: they have a priority, or were delayed.
+     */
     private final OffsetSet skipped = new OffsetSet();
 
     private final DelayedMessages delayed = new DelayedMessages();

@@ -11,9 +11,9 @@ import java.util.function.LongSupplier;
 /**
  * Limits how many partitions handle a possibly large record at once. Thread-safe.
  *
- * <p>A permit is held during I/O, which can hang. The limit is therefore exceeded in two cases: each volume can always have one
- * permit, and a bridge gets one if only stalled calls of other bridges hold those of its volume. A volume never has more than twice
- * the limit.
+ * <p>A permit is held during I/O, which can hang. The limit is therefore exceeded in two cases: each volume can always
+ * have one permit, and a bridge gets one if only stalled calls of other bridges hold those of its volume. A volume
+ * never has more than twice the limit.
  */
 final class HeapPermits {
 

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The requests of other threads to a partition's thread, in order. Callers bound its size, by limiting their outstanding requests.
- * Thread-safe.
+ * The requests of other threads to a partition's thread, in order. Callers bound its size, by limiting their
+ * outstanding requests. Thread-safe.
  */
 final class Inbox {
 

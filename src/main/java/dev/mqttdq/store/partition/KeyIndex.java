@@ -11,11 +11,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest message of each key. Each takes about 100 bytes whatever its length, because only half of its SHA-256 is kept. That is
- * enough to rule out collisions.
+ * The newest message of each key. Each takes about 100 bytes whatever its length, because only half of its SHA-256 is
+ * kept. That is enough to rule out collisions.
  *
- * <p>Beyond the {@link KeyBudget}, new keys are not indexed. Their messages are all kept and first delivered in order. They are never
- * superseded, so one that is rejected can be redelivered after a newer value. Not thread-safe; owned by the partition's thread.
+ * <p>Beyond the {@link KeyBudget}, new keys are not indexed. Their messages are all kept and first delivered in order.
+ * They are never superseded, so one that is rejected can be redelivered after a newer value. Not thread-safe; owned by
+ * the partition's thread.
  */
 final class KeyIndex {
 
@@ -30,7 +31,10 @@ final class KeyIndex {
 
     private long settledSinceCleanup;
 
-    /** @param resentArrival the original arrival time of a resent dead letter; {@link Long#MAX_VALUE} for any other message */
+    /**
+     * @param resentArrival the original arrival time of a resent dead letter; {@link Long#MAX_VALUE} for any other
+     *     message
+     */
     record Newest(long offset, int bytes, long resentArrival) {}
 
     KeyIndex(KeyBudget budget) {
@@ -42,7 +46,10 @@ final class KeyIndex {
         }
     }
 
-    /** Adds the last appended message, and returns the outdated one of its key: the earlier one, or a resent message itself. */
+    /**
+     * Adds the last appended message, and returns the outdated one of its key: the earlier one, or a resent message
+     * itself.
+     */
     @Nullable
     Newest put(KeyHash hash, Newest message, SettledOffsets settled) {
 

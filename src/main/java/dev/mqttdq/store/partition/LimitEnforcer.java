@@ -13,8 +13,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drops the messages that exceed the {@link QueueLimits}, in bounded steps. It tracks when the next message becomes too old, so that
- * nothing is read before then. Not thread-safe; owned by the partition's thread.
+ * Drops the messages that exceed the {@link QueueLimits}, in bounded steps. It tracks when the next message becomes too
+ * old, so that nothing is read before then. Not thread-safe; owned by the partition's thread.
  */
 final class LimitEnforcer {
 
@@ -119,7 +119,9 @@ final class LimitEnforcer {
                 || content.totals().bytes() - evictingBytes > limits.maxMessageBytes();
     }
 
-    /** How long until the next step, in nanoseconds; {@link Long#MAX_VALUE} if none is needed until something changes. */
+    /**
+     * How long until the next step, in nanoseconds; {@link Long#MAX_VALUE} if none is needed until something changes.
+     */
     long waitNanos() {
         if (!canEvict()) {
             return Long.MAX_VALUE;
@@ -127,7 +129,10 @@ final class LimitEnforcer {
         return unfinished ? 0 : nanosUntil(tooOldAt(earliestArrival), clock);
     }
 
-    /** The wait for a wall clock time, capped because the clock may be stepped meanwhile; {@link Long#MAX_VALUE} stands for never. */
+    /**
+     * The wait for a wall clock time, capped because the clock may be stepped meanwhile; {@link Long#MAX_VALUE} stands
+     * for never.
+     */
     static long nanosUntil(long millis, InstantSource clock) {
         if (millis == Long.MAX_VALUE) {
             return Long.MAX_VALUE;

@@ -15,8 +15,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A queue on a {@code PartitionLog}. It turns each call into a request in the {@link Inbox} of the {@link PartitionWorker}, and decides
- * whether that is worth waking the partition's thread. Thread-safe.
+ * A queue on a {@code PartitionLog}. It turns each call into a request in the {@link Inbox} of the
+ * {@link PartitionWorker}, and decides whether that is worth waking the partition's thread. Thread-safe.
  */
 final class LogPartitionQueue implements PartitionQueue {
 

@@ -15,7 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
-/** Writes an open partition to its log, and updates content and counters once a write is durable. Owned by the partition's thread. */
+/**
+ * Writes an open partition to its log, and updates content and counters once a write is durable. Owned by the
+ * partition's thread.
+ */
 final class LogWriter {
 
     private static final Duration CHECKPOINT_DELAY = Duration.ofMillis(50);
@@ -85,7 +88,10 @@ final class LogWriter {
         });
     }
 
-    /** Drops the oldest queued messages, but never the newest, until the partition is within its limit; returns their number. */
+    /**
+     * Drops the oldest queued messages, but never the newest, until the partition is within its limit; returns their
+     * number.
+     */
     int dropOverflow() {
         long newest = log.endOffset() - 1;
         return content.dropOldest(

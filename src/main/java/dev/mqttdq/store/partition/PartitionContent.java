@@ -83,8 +83,8 @@ final class PartitionContent {
     }
 
     /**
-     * Reads the keys and priorities of all unsettled messages, if they are needed and not known. Of several messages with the same key,
-     * all but the last are dropped.
+     * Reads the keys and priorities of all unsettled messages, if they are needed and not known. Of several messages
+     * with the same key, all but the last are dropped.
      */
     void index() {
         if (indexed) {
@@ -230,8 +230,8 @@ final class PartitionContent {
     }
 
     /**
-     * Adds the next messages to a batch, up to both limits but at least one if any is due. The messages in the batch are dispatched
-     * even if this throws.
+     * Adds the next messages to a batch, up to both limits but at least one if any is due. The messages in the batch
+     * are dispatched even if this throws.
      */
     void dispatch(
             int maxMessages,
@@ -290,7 +290,10 @@ final class PartitionContent {
         return skipping ? 0 : LimitEnforcer.nanosUntil(dispatched.nextDelayEndMillis(), clock);
     }
 
-    /** Drops a message that exceeds a limit, or passes it to the eviction handler. Does nothing while that handler is saturated. */
+    /**
+     * Drops a message that exceeds a limit, or passes it to the eviction handler. Does nothing while that handler is
+     * saturated.
+     */
     private void evict(StoredRecord record, DropReason reason) {
         BiConsumer<StoredMessage, DropReason> evictionHandler = limits.evictionHandler();
         if (evictionHandler == null) {

@@ -30,7 +30,9 @@ record PartitionContext(
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionContext.class);
 
-    /** Runs an action that may hold several copies of a large message. {@link HeapPermits} limits how many run at once. */
+    /**
+     * Runs an action that may hold several copies of a large message. {@link HeapPermits} limits how many run at once.
+     */
     void withHeapPermit(Runnable action) {
         HeapPermits.Permit permit = heap.acquire(volume, id.bridge());
         try {

@@ -16,7 +16,10 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Opens partitions on the logs of any engine. The partitions of a volume share threads, so a hung volume blocks no other. Thread-safe. */
+/**
+ * Opens partitions on the logs of any engine. The partitions of a volume share threads, so a hung volume blocks no
+ * other. Thread-safe.
+ */
 public final class PartitionQueues {
 
     /**
@@ -84,11 +87,12 @@ public final class PartitionQueues {
     }
 
     /**
-     * Opens a partition asynchronously, and creates its log if that is missing. The result completes on the partition's thread after the
-     * first attempt, which takes longer with more segment files and, for a last-value queue, more bytes. It fails with a {@code StorageException} of kind LOCKED if another process or queue uses the directory.
+     * Opens a partition asynchronously, and creates its log if that is missing. The result completes on the partition's
+     * thread after the first attempt, which takes longer with more segment files and, for a last-value queue, more
+     * bytes. It fails with a {@code StorageException} of kind LOCKED if another process or queue uses the directory.
      *
-     * <p>Corrupt files, files of a newer version and a failing disk do not fail it: the queue's snapshot reports them, and the queue
-     * retries.
+     * <p>Corrupt files, files of a newer version and a failing disk do not fail it: the queue's snapshot reports them,
+     * and the queue retries.
      */
     public CompletableFuture<PartitionQueue> begin(
             LogId log, PartitionId id, PartitionSettings settings, QueueCounters counters) {

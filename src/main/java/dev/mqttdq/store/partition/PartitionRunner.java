@@ -10,12 +10,16 @@ import org.slf4j.MDC;
 import org.springframework.util.Assert;
 
 /**
- * Runs a {@link PartitionWorker} and its {@link Inbox} on one thread of the {@link StoreExecutor} at a time, which is then "the
- * partition's thread". An idle partition parks: it returns the thread until a request arrives or a timer expires.
+ * Runs a {@link PartitionWorker} and its {@link Inbox} on one thread of the {@link StoreExecutor} at a time, which is
+ * then "the partition's thread". An idle partition parks: it returns the thread until a request arrives or a timer
+ * expires.
  */
 final class PartitionRunner {
 
-    /** An idle partition keeps its thread for this long, which saves handovers. It also bounds the delay of a lazy request. */
+    /**
+     * An idle partition keeps its thread for this long, which saves handovers. It also bounds the delay of a lazy
+     * request.
+     */
     private static final long LINGER = Duration.ofMillis(50).toNanos();
 
     private final PartitionContext context;
@@ -31,7 +35,10 @@ final class PartitionRunner {
         this.worker = worker;
     }
 
-    /** Requests a thread. Waiting for one counts as a stall too, because hung partitions can occupy all threads of the volume. */
+    /**
+     * Requests a thread. Waiting for one counts as a stall too, because hung partitions can occupy all threads of the
+     * volume.
+     */
     void schedule() {
         context.stalls().progress();
         context.threads().execute(this::run);
@@ -82,14 +89,20 @@ final class PartitionRunner {
         }
     }
 
-    /** Returns whether any request arrived in time. A method of its own, so that no message stays reachable during the next wait. */
+    /**
+     * Returns whether any request arrived in time. A method of its own, so that no message stays reachable during the
+     * next wait.
+     */
     private boolean runRequests(long timeoutNanos) {
         List<Runnable> requests = inbox.take(timeoutNanos);
         requests.forEach(Runnable::run);
         return !requests.isEmpty();
     }
 
-    /** Returns false if a request has just arrived. After true, another thread may already run the partition, so touch nothing. */
+    /**
+     * Returns false if a request has just arrived. After true, another thread may already run the partition, so touch
+     * nothing.
+     */
     private boolean tryPark(long nanos) {
         leaveThread(true);
         timer = context.threads().schedule(() -> inbox.complete(() -> {}), nanos);

@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The single writer of a partition. In each round it serves readers, appends the waiting messages as one batch, enforces the limits,
- * checkpoints settlements and reclaims space. Readers are served while a write is in flight. Each step retries with its own back-off,
- * so that a full disk can still be drained.
+ * The single writer of a partition. In each round it serves readers, appends the waiting messages as one batch,
+ * enforces the limits, checkpoints settlements and reclaims space. Readers are served while a write is in flight. Each
+ * step retries with its own back-off, so that a full disk can still be drained.
  *
  * <p>Owned by the partition's thread. Any thread may call {@link #snapshot} and {@link #opened}.
  */
@@ -234,7 +234,10 @@ final class PartitionWorker {
         checkpointing.reset();
     }
 
-    /** If it is closing, writes the rest up to the first failure, and closes the log once no write is in flight. Returns whether it has. */
+    /**
+     * If it is closing, writes the rest up to the first failure, and closes the log once no write is in flight. Returns
+     * whether it has.
+     */
     boolean finishClosing() {
         if (state != PartitionState.CLOSING) {
             return false;

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.Assert;
 
 /**
- * The messages that wait to be stored. They are written in batches and in order, and leave only once they are stored, so a failed
- * batch is simply written again. Callers bound their number. Owned by the partition's thread.
+ * The messages that wait to be stored. They are written in batches and in order, and leave only once they are stored,
+ * so a failed batch is simply written again. Callers bound their number. Owned by the partition's thread.
  */
 final class PendingAppends {
 

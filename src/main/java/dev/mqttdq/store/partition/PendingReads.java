@@ -9,7 +9,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The open poll and the fetches of a partition's reader. A request stays until it is served. Owned by the partition's thread. */
+/**
+ * The open poll and the fetches of a partition's reader. A request stays until it is served. Owned by the partition's
+ * thread.
+ */
 final class PendingReads {
 
     private record Poll(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {}

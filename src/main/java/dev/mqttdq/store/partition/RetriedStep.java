@@ -43,7 +43,9 @@ final class RetriedStep {
         }
     }
 
-    /** Starts a write unless it is backing off or the previous one is in flight. It must complete on the owner thread. */
+    /**
+     * Starts a write unless it is backing off or the previous one is in flight. It must complete on the owner thread.
+     */
     void start(Supplier<CompletableFuture<Void>> write) {
         if (waitNanos(0) > 0) {
             return;

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Detects a partition whose storage neither answers nor fails. Its own thread is blocked then, so the threads that read its snapshot
- * evaluate the timestamps. Thread-safe.
+ * Detects a partition whose storage neither answers nor fails. Its own thread is blocked then, so the threads that read
+ * its snapshot evaluate the timestamps. Thread-safe.
  */
 final class StallWatch {
 

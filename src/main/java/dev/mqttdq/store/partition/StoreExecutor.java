@@ -3,7 +3,10 @@ package dev.mqttdq.store.partition;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
-/** Runs the partitions of one volume, each on one thread at a time. A simulation replaces the {@link StoreThreads}. Thread-safe. */
+/**
+ * Runs the partitions of one volume, each on one thread at a time. A simulation replaces the {@link StoreThreads}.
+ * Thread-safe.
+ */
 public interface StoreExecutor {
 
     /** Runs one iteration of a partition, which may block on the storage. */

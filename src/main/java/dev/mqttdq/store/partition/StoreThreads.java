@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The bounded pool that the partitions of one volume share. A partition runs on one thread at a time. The threads are never interrupted, because
- * an interrupt closes the file that is being written; idle ones exit. Thread-safe.
+ * The bounded pool that the partitions of one volume share. A partition runs on one thread at a time. The threads are
+ * never interrupted, because an interrupt closes the file that is being written; idle ones exit. Thread-safe.
  */
 final class StoreThreads implements StoreExecutor {
 

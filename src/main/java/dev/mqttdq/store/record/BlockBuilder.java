@@ -10,7 +10,9 @@ import java.util.Arrays;
  */
 public final class BlockBuilder {
 
-    /** Smaller blocks waste more of the file, larger ones take more memory to read. A larger record gets its own block. */
+    /**
+     * Smaller blocks waste more of the file, larger ones take more memory to read. A larger record gets its own block.
+     */
     public static final int FULL_BYTES = 48 * 1024;
 
     private static final int SMALLEST_ARRAY = 4 * 1024;

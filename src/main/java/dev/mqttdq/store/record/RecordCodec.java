@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  *     payload, to the end of the record
  * </pre>
  *
- * The key is that of a message queue; bridges have none. Strings (UTF-8) and correlation data are preceded by their length in bytes (4). All numbers are big-endian.
+ * The key is that of a message queue; bridges have none. Strings (UTF-8) and correlation data are preceded by their
+ * length in bytes (4). All numbers are big-endian.
  */
 public final class RecordCodec {
 
@@ -124,7 +125,8 @@ public final class RecordCodec {
     /**
      * Reads a message back.
      *
-     * @throws StorageException of kind CORRUPT if the bytes are not a record, of kind NEWER if a newer version wrote them
+     * @throws StorageException of kind CORRUPT if the bytes are not a record, of kind NEWER if a newer version wrote
+     *     them
      */
     static StoredMessage decode(long offset, ByteBuffer source) {
         int length = source.remaining();

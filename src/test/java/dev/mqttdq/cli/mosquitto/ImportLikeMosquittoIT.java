@@ -26,7 +26,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 @RequiresPrograms("mosquitto")
 class ImportLikeMosquittoIT {
 
-    /** A message's topic, and the line that forwards it. The prefixes differ, so that each line gets a bridge of its own. */
+    /**
+     * A message's topic, and the line that forwards it. The prefixes differ, so that each line gets a bridge of its
+     * own.
+     */
     private static final Map<String, String> LINES = Map.of(
             "a/1", "topic a/# out \"\" \"\"",
             "y/b/1", "topic b/# out x/ y/",

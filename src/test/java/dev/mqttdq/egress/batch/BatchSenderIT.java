@@ -86,14 +86,17 @@ class BatchSenderIT {
                     2, new BridgeMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE)));
             bridge.start();
             BatchHeader both = awaitBatch(1);
-            reply(new Receipt.StreamReport(stream(both), null, null, new Receipt.Refusal(both.number(), 0, "too many")));
+            reply(new Receipt.StreamReport(
+                    stream(both), null, null, new Receipt.Refusal(both.number(), 0, "too many")));
             BatchHeader first = awaitBatch(2);
             assertThat(first.streams().get(0).positions()).containsExactly(new PositionRange(0, 0));
 
-            reply(new Receipt.StreamReport(stream(first), null, null, new Receipt.Refusal(first.number(), 7, "outdated")));
+            reply(new Receipt.StreamReport(
+                    stream(first), null, null, new Receipt.Refusal(first.number(), 7, "outdated")));
             reply(new Receipt.StreamReport(stream(first), new PositionRange(0, 0), null));
             BatchHeader second = awaitBatch(3);
-            reply(new Receipt.StreamReport(stream(second), null, null, new Receipt.Refusal(second.number(), 1, "too large")));
+            reply(new Receipt.StreamReport(
+                    stream(second), null, null, new Receipt.Refusal(second.number(), 1, "too large")));
 
             bridge.awaitDrained();
             assertThat(bridge.counters().publish()).isOne();

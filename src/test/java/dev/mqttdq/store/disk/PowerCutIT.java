@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Cuts the power of a real file system under load. A bridge with {@code queue.sync = os} must lose messages, or the cut proves nothing. */
+/**
+ * Cuts the power of a real file system under load. A bridge with {@code queue.sync = os} must lose messages, or the cut
+ * proves nothing.
+ */
 @Tag("system")
 @RequiresPrograms({"mosquitto", "python3"})
 @Tag("ci")

@@ -36,7 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The engine on a node that others operate: with topic policies, quotas, automatic topic creation and a bill for traffic. */
+/**
+ * The engine on a node that others operate: with topic policies, quotas, automatic topic creation and a bill for
+ * traffic.
+ */
 @Tag("system")
 @Tag("kafka")
 class ManagedKafkaIT {

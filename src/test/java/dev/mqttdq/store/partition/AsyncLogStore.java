@@ -18,7 +18,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** An in-memory engine whose writes complete later, like those of a replicated log. Only completed writes survive a reopening. */
+/**
+ * An in-memory engine whose writes complete later, like those of a replicated log. Only completed writes survive a
+ * reopening.
+ */
 final class AsyncLogStore implements LogStore {
 
     private final Map<LogId, Durable> logs = new ConcurrentHashMap<>();

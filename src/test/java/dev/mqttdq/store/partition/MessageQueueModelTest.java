@@ -245,8 +245,8 @@ class MessageQueueModelTest extends EngineContract {
     }
 
     /**
-     * Limits may be kept between any two of the requests: what makes room comes first, and then what is due again, in order, so
-     * that the same goes as if they were kept once.
+     * Limits may be kept between any two of the requests: what makes room comes first, and then what is due again, in
+     * order, so that the same goes as if they were kept once.
      */
     private static void settleOrRelease(QueueFixture queue, Model model, Random random) {
         List<Long> released = new ArrayList<>();

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A queue that prefers some messages to others and holds some back. Here the first character says how much it prefers one. */
+/**
+ * A queue that prefers some messages to others and holds some back. Here the first character says how much it prefers
+ * one.
+ */
 class PreferredMessagesTest extends EngineContract {
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -175,7 +178,10 @@ class PreferredMessagesTest extends EngineContract {
         }
     }
 
-    /** Random requests, restarts and passing time, held against the plainest rule: the first of the highest priority that is due. */
+    /**
+     * Random requests, restarts and passing time, held against the plainest rule: the first of the highest priority
+     * that is due.
+     */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
     void behavesLikeASortedList(long seed) {

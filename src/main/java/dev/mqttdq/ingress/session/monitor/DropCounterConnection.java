@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Reads a drop counter in a clean session of its own, while the source session is connected. Belongs to that session's loop.
+ * Reads a drop counter in a clean session of its own, while the source session is connected. Belongs to that session's
+ * loop.
  *
  * <p>A broker may replace client IDs with the user name, and a clean start would then destroy the source session. The
  * first connection therefore asks for a persistent session under a new ID, which must not be present.

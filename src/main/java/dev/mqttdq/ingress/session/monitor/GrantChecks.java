@@ -49,7 +49,8 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                     Kind.SESSION_EXPIRY_REDUCED,
                     true,
                     "%s reduced the session expiry from %d s to %d s, so a longer outage loses messages"
-                            .formatted(source.displayName(), source.sessionExpiry().toSeconds(), expiry.toSeconds()),
+                            .formatted(
+                                    source.displayName(), source.sessionExpiry().toSeconds(), expiry.toSeconds()),
                     "Raise the broker's session expiry limit, or accept it by lowering %s.session_expiry_s"
                             .formatted(source.key()));
         } else {
@@ -175,7 +176,10 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                 "Check the broker's log, and raise its queue limit per client" + EMQX_CAVEAT);
     }
 
-    /** The warning does not degrade the status, because a broker with an unlimited queue looks the same and loses nothing. */
+    /**
+     * The warning does not degrade the status, because a broker with an unlimited queue looks the same and loses
+     * nothing.
+     */
     public void windowSaturated(int ceiling) {
         if (!monitor.isActive(Kind.BROKER_BACKLOG)) {
             monitor.warn(

@@ -7,7 +7,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The last reading of the broker's drop counter for each session, so that drops during a restart are noticed. Thread-safe. */
+/**
+ * The last reading of the broker's drop counter for each session, so that drops during a restart are noticed.
+ * Thread-safe.
+ */
 public final class DropBaselines {
 
     public static final Pattern COUNT = Pattern.compile("\\d{1,18}");

@@ -7,12 +7,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * The filters that the broker has granted to a session. They are not subscribed again if that would replay retained messages, so a
- * stale grant would leave the bridge connected and without messages.
+ * The filters that the broker has granted to a session. They are not subscribed again if that would replay retained
+ * messages, so a stale grant would leave the bridge connected and without messages.
  *
- * <p>Any CONNECT can create an empty session, which only its own CONNACK reveals. While the session is disconnected, grants that would
- * be relied on are therefore suspended: removed from the store and kept in memory. After a crash in that state, the next process
- * subscribes again, and retained messages may be duplicated. Belongs to the session's loop.
+ * <p>Any CONNECT can create an empty session, which only its own CONNACK reveals. While the session is disconnected,
+ * grants that would be relied on are therefore suspended: removed from the store and kept in memory. After a crash in
+ * that state, the next process subscribes again, and retained messages may be duplicated. Belongs to the session's
+ * loop.
  */
 public final class Grants {
 

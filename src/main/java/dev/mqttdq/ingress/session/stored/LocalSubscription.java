@@ -44,8 +44,9 @@ public record LocalSubscription(
     public record Instance(String node, @Nullable String shareGroup) {}
 
     /**
-     * Derives the client ID from the bridge's name and, in a cluster, from the instance's. An existing session keeps its client ID when
-     * clustering is switched on or off, or the bridge or its source is renamed, so that its backlog is not lost.
+     * Derives the client ID from the bridge's name and, in a cluster, from the instance's. An existing session keeps
+     * its client ID when clustering is switched on or off, or the bridge or its source is renamed, so that its backlog
+     * is not lost.
      *
      * @param formerly the bridge's former name; null for none
      */
@@ -90,7 +91,10 @@ public record LocalSubscription(
         return new LocalSubscription(name, listener, wanted, "", null);
     }
 
-    /** Adapts the subscription for one of several bridges with an exact client ID, each of which needs its own session key. */
+    /**
+     * Adapts the subscription for one of several bridges with an exact client ID, each of which needs its own session
+     * key.
+     */
     public LocalSubscription sharingClientId(SessionStore sessions) {
         if (sessions.clientIds(bridge, source.server()).contains(targetClientId)) {
             return this;
@@ -188,8 +192,8 @@ public record LocalSubscription(
     }
 
     /**
-     * Whether repeating a SUBSCRIBE would replay retained messages. If not, it is repeated on each connection, which is cheap and
-     * restores any subscription that the broker has lost.
+     * Whether repeating a SUBSCRIBE would replay retained messages. If not, it is repeated on each connection, which is
+     * cheap and restores any subscription that the broker has lost.
      */
     public boolean resubscribingReplays(ProtocolVersion negotiated) {
         return negotiated != ProtocolVersion.V5 || source.retainHandling() == 0;

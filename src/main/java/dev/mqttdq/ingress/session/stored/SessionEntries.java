@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored entries behind {@link SessionStore}, by session key. A key is a client ID or, for one of several bridges that
- * subscribe with the same exact client ID, that ID with the bridge's name. Such keys have a document of their own, so that every key
- * of the main document is a client ID. Thread-safe.
+ * The stored entries behind {@link SessionStore}, by session key. A key is a client ID or, for one of several bridges
+ * that subscribe with the same exact client ID, that ID with the bridge's name. Such keys have a document of their own,
+ * so that every key of the main document is a client ID. Thread-safe.
  */
 public final class SessionEntries {
 
@@ -66,7 +66,9 @@ public final class SessionEntries {
         document(key).put(key, value);
     }
 
-    /** Only a shared catalog writes asynchronously. It keeps the order of updates, so an empty one serves as a barrier. */
+    /**
+     * Only a shared catalog writes asynchronously. It keeps the order of updates, so an empty one serves as a barrier.
+     */
     CompletableFuture<?> flush(String key) {
         if (!catalog.isShared()) {
             return CompletableFuture.completedFuture(null);

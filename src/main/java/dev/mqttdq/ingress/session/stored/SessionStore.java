@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stored record of this instance's sessions at source brokers. Each entry holds the server, the bridge, and one line with QoS and
- * filter for each subscription. Without it, a session would keep collecting messages for a bridge or filter that was removed while the
- * service was stopped, and renaming a bridge or remote would abandon the session's backlog. Thread-safe.
+ * The stored record of this instance's sessions at source brokers. Each entry holds the server, the bridge, and one
+ * line with QoS and filter for each subscription. Without it, a session would keep collecting messages for a bridge or
+ * filter that was removed while the service was stopped, and renaming a bridge or remote would abandon the session's
+ * backlog. Thread-safe.
  */
 public final class SessionStore {
 
@@ -35,7 +36,9 @@ public final class SessionStore {
     /** The index of the bridge's line in an entry. */
     private static final int BRIDGE = 1;
 
-    /** Version 1 had no line for the bridge. Versions 1 and 2 had no header, so each entry is recognized by its shape. */
+    /**
+     * Version 1 had no line for the bridge. Versions 1 and 2 had no header, so each entry is recognized by its shape.
+     */
     private static final int VERSION = 3;
 
     private static final int PROTOCOLS_VERSION = 1;
@@ -44,7 +47,10 @@ public final class SessionStore {
     /** The bridge of a version 1 entry, until one claims it by its client ID. */
     private static final String UNCLAIMED = "";
 
-    /** Replaces the QoS of a filter that the broker has not granted. Every release then sees a difference, and subscribes again. */
+    /**
+     * Replaces the QoS of a filter that the broker has not granted. Every release then sees a difference, and
+     * subscribes again.
+     */
     private static final String UNCONFIRMED = "? ";
 
     private final SessionEntries entries;
@@ -61,7 +67,10 @@ public final class SessionStore {
     private volatile Runnable onSaveFailure = () -> {};
     private Map<String, List<String>> clientIdsByBridge = Map.of();
     private long indexedModifications = -1;
-    /** Bridge names by session key, for each server and client ID. A copy, because I/O threads must not wait for the catalog. */
+    /**
+     * Bridge names by session key, for each server and client ID. A copy, because I/O threads must not wait for the
+     * catalog.
+     */
     private volatile Map<List<String>, Map<String, String>> sharedSessions = Map.of();
 
     public SessionStore(Catalog catalog, String key) {
@@ -80,7 +89,10 @@ public final class SessionStore {
         indexSharedSessions();
     }
 
-    /** The bridges, by session key, that subscribe with the client ID of this key; empty for a bridge that never shared it. */
+    /**
+     * The bridges, by session key, that subscribe with the client ID of this key; empty for a bridge that never shared
+     * it.
+     */
     public Map<String, String> members(String key, String server) {
         return sharedSessions.getOrDefault(List.of(server, SessionEntries.clientId(key)), Map.of());
     }
@@ -146,8 +158,8 @@ public final class SessionStore {
     }
 
     /**
-     * Records whether the source of this session allows only one connection. After a restart, a publisher's connection could otherwise
-     * discard the session before the limit is noticed again.
+     * Records whether the source of this session allows only one connection. After a restart, a publisher's connection
+     * could otherwise discard the session before the limit is noticed again.
      */
     public synchronized void recordConnectionLimit(LocalSubscription subscription, boolean limited) {
         BrokerSettings source = subscription.source();
@@ -158,7 +170,10 @@ public final class SessionStore {
         }
     }
 
-    /** The client ID of the only connection that this broker allows; empty if it has no such limit, or the session has ended. */
+    /**
+     * The client ID of the only connection that this broker allows; empty if it has no such limit, or the session has
+     * ended.
+     */
     public synchronized Optional<String> exclusiveClientId(BrokerSettings broker) {
         return Optional.ofNullable(exclusive.get(exclusiveKey(broker)))
                 .filter(key -> isAt(broker.server(), lines(key)))
@@ -171,8 +186,8 @@ public final class SessionStore {
     }
 
     /**
-     * Retries a failed write, and returns whether all entries are saved. A restart would otherwise forget that a session belongs to a
-     * renamed bridge, and could end it with its messages.
+     * Retries a failed write, and returns whether all entries are saved. A restart would otherwise forget that a
+     * session belongs to a renamed bridge, and could end it with its messages.
      */
     public synchronized boolean retrySave() {
         return entries.retry();
@@ -198,7 +213,10 @@ public final class SessionStore {
         return entry;
     }
 
-    /** Assigns the first of these version 1 sessions to a bridge, unless the bridge already has a session at this server. */
+    /**
+     * Assigns the first of these version 1 sessions to a bridge, unless the bridge already has a session at this
+     * server.
+     */
     synchronized void claimLegacy(String bridge, List<String> clientIds, String server) {
         if (of(bridge, server).isEmpty()) {
             clientIds.stream()
@@ -285,7 +303,9 @@ public final class SessionStore {
                         .findFirst();
     }
 
-    /** The filters that the broker has granted to this session for the configured QoS, and that need no new SUBSCRIBE. */
+    /**
+     * The filters that the broker has granted to this session for the configured QoS, and that need no new SUBSCRIBE.
+     */
     synchronized List<TopicFilter> confirmed(LocalSubscription subscription) {
         List<String> lines = exists(subscription) ? lines(subscription.clientId()) : List.of();
         return subscription.filters().stream()

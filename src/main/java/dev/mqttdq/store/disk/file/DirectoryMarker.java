@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that names the owner and the disk format of a directory. It is the first file written there, and the first read. An unmarked
- * directory is claimed only if it holds nothing but the owner's files.
+ * A file that names the owner and the disk format of a directory. It is the first file written there, and the first
+ * read. An unmarked directory is claimed only if it holds nothing but the owner's files.
  *
  * <pre>
  * file  mqttdq.mark, one line of text
@@ -29,8 +29,9 @@ import org.slf4j.LoggerFactory;
  *           &lt;CRC-32C of all before, 8 hex digits&gt;
  * </pre>
  *
- * The syntax of this line never changes. The layout number covers all files in the directory: a release that changes any of them
- * incompatibly must first write a higher number, and older releases then touch nothing. A marker with a wrong checksum or an unreadable page counts as missing.
+ * The syntax of this line never changes. The layout number covers all files in the directory: a release that changes
+ * any of them incompatibly must first write a higher number, and older releases then touch nothing. A marker with a
+ * wrong checksum or an unreadable page counts as missing.
  */
 public final class DirectoryMarker {
 
@@ -48,8 +49,8 @@ public final class DirectoryMarker {
     private final Disk disk;
 
     /**
-     * Marks the data directory before anything in it is read. If it is not writable, the cause and the remedy are logged, and again by
-     * each bridge and queue that needs it.
+     * Marks the data directory before anything in it is read. If it is not writable, the cause and the remedy are
+     * logged, and again by each bridge and queue that needs it.
      *
      * @throws StorageException if it is unreadable or has a newer format, in which case the service must not start
      */
@@ -130,7 +131,9 @@ public final class DirectoryMarker {
         }
     }
 
-    /** Deletes the marker and the directory after the owner has deleted its files. Both stay if there are foreign files. */
+    /**
+     * Deletes the marker and the directory after the owner has deleted its files. Both stay if there are foreign files.
+     */
     public void remove() {
         List<Path> left = content();
         if (!left.isEmpty()) {

@@ -190,8 +190,9 @@ public final class PartitionDirectory {
     }
 
     /**
-     * Makes durable what a killed process may have left in the page cache only: the directory's entries, the journal, the
-     * settled offsets and the last segment. Recovery trusts what it reads, and then deletes or overwrites the other copy.
+     * Makes durable what a killed process may have left in the page cache only: the directory's entries, the journal,
+     * the settled offsets and the last segment. Recovery trusts what it reads, and then deletes or overwrites the other
+     * copy.
      */
     public void syncLeftovers() {
         List<Path> files = new ArrayList<>(list(name -> name.equals(JOURNAL) || name.equals(SETTLED)));

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a file with unreadable pages from a passing I/O error, and reads such pages as zeros. The checksums of the formats then treat them
- * like any other corruption. Thread-safe.
+ * Tells a file with unreadable pages from a passing I/O error, and reads such pages as zeros. The checksums of the
+ * formats then treat them like any other corruption. Thread-safe.
  */
 public final class UnreadablePages {
 

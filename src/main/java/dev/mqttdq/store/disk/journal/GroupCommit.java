@@ -27,7 +27,9 @@ final class GroupCommit {
     /** Below this, another fsync is cheaper than waiting for other threads. */
     private static final long SLOW_NANOS = Duration.ofMillis(2).toNanos();
 
-    /** The pause and the leader's wait end after these shares of an fsync's duration, counted from the last one's end. */
+    /**
+     * The pause and the leader's wait end after these shares of an fsync's duration, counted from the last one's end.
+     */
     private static final double PAUSE_SHARE = 0.5;
 
     private static final double GATHER_SHARE = 0.7;
@@ -52,7 +54,9 @@ final class GroupCommit {
     private long lastFlushNanos;
     private long flushedAtNanos;
 
-    /** The shorter of the last two. A single long fsync only means that it had to wait for another, or for a processor. */
+    /**
+     * The shorter of the last two. A single long fsync only means that it had to wait for another, or for a processor.
+     */
     private long usualFlushNanos;
 
     private volatile @Nullable Thread leader;

@@ -80,7 +80,10 @@ public final class JournalContent {
         return unreadable;
     }
 
-    /** Disk formats 2 to 4 have blocks with consecutive offsets from the start of the file, each followed by its CRC-32C. */
+    /**
+     * Disk formats 2 to 4 have blocks with consecutive offsets from the start of the file, each followed by its
+     * CRC-32C.
+     */
     private static void decodeVersion1(byte[] all, NavigableMap<Long, StoredRecord> records) {
         ByteBuffer source = ByteBuffer.wrap(all);
         do {

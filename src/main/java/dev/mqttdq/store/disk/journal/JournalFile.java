@@ -23,11 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A ring of preallocated pages for the small writes of one partition, or of all partitions of a bridge. Its fsync changes no metadata.
- * Writing continues on a fresh page after each fsync, so a device that destroys the page being written destroys nothing durable.
+ * A ring of preallocated pages for the small writes of one partition, or of all partitions of a bridge. Its fsync
+ * changes no metadata. Writing continues on a fresh page after each fsync, so a device that destroys the page being
+ * written destroys nothing durable.
  *
- * <p>Each {@link Member} pins the pages from its oldest needed entry on. It is asked to release them before the ring is full, and after
- * a failed write. Nobody waits for that: a member that finds no room writes to its other files. Thread-safe.
+ * <p>Each {@link Member} pins the pages from its oldest needed entry on. It is asked to release them before the ring is
+ * full, and after a failed write. Nobody waits for that: a member that finds no room writes to its other files.
+ * Thread-safe.
  */
 public final class JournalFile {
 
@@ -38,7 +40,9 @@ public final class JournalFile {
 
     private static final long MAX_STEP_BYTES = 8 * STEP_BYTES;
 
-    /** Members wait for each other only after this long without an fsync, so that waiting never limits the throughput. */
+    /**
+     * Members wait for each other only after this long without an fsync, so that waiting never limits the throughput.
+     */
     private static final long QUIET_MILLIS = 100;
 
     private static final long UNPINNED = Long.MAX_VALUE;
@@ -51,7 +55,10 @@ public final class JournalFile {
     private final JournalPages pages = new JournalPages();
     private final List<Member> members = new ArrayList<>();
 
-    /** The lock of the group commit is taken before the monitor. Members keep writing during an fsync, and share the next one. */
+    /**
+     * The lock of the group commit is taken before the monitor. Members keep writing during an fsync, and share the
+     * next one.
+     */
     private final GroupCommit commits;
 
     /** Null before the first write, and after a failure. */
@@ -60,7 +67,9 @@ public final class JournalFile {
     private @Nullable IOException failure;
     private int allocatedBytes;
 
-    /** Whether the last attempt to lock the file failed. It belongs to another process then, and must not be changed. */
+    /**
+     * Whether the last attempt to lock the file failed. It belongs to another process then, and must not be changed.
+     */
     private boolean foreign;
 
     /** The number of pages begun so far, over all rounds. */
@@ -91,7 +100,10 @@ public final class JournalFile {
         commits = new GroupCommit(linger.time(), System::nanoTime);
     }
 
-    /** @param wakeUp runs on any thread when the member becomes {@linkplain Member#isUnderPressure underPressure}, and must not block */
+    /**
+     * @param wakeUp runs on any thread when the member becomes {@linkplain Member#isUnderPressure underPressure}, and
+     *     must not block
+     */
     public synchronized Member join(int partition, Runnable wakeUp) {
         Member member = new Member(partition, wakeUp);
         members.add(member);
@@ -141,7 +153,8 @@ public final class JournalFile {
         /**
          * Makes its entries durable.
          *
-         * @param wait whether the other members probably get a batch at the same moment, as at the end of a commit interval
+         * @param wait whether the other members probably get a batch at the same moment, as at the end of a commit
+         *     interval
          */
         void sync(boolean wait) {
             if (wait && !linger.time().isZero()) {
@@ -383,7 +396,10 @@ public final class JournalFile {
         return channel;
     }
 
-    /** The state of the unsynced pages is unknown. The file stays as it is until no member needs it, and is then created again. */
+    /**
+     * The state of the unsynced pages is unknown. The file stays as it is until no member needs it, and is then created
+     * again.
+     */
     private synchronized void fail(IOException cause) {
         failure = Objects.requireNonNullElse(failure, cause);
         closeFile();

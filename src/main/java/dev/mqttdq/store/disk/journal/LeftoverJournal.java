@@ -82,8 +82,8 @@ public final class LeftoverJournal {
     }
 
     /**
-     * Moves its entries to the journals of their partitions. That must precede any move of a partition, because entries name theirs by
-     * its directory. A repeated attempt adds nothing twice.
+     * Moves its entries to the journals of their partitions. That must precede any move of a partition, because entries
+     * name theirs by its directory. A repeated attempt adds nothing twice.
      *
      * @throws StorageException of kind LOCKED if the journal or a partition is in use, or FULL if there is no room
      */

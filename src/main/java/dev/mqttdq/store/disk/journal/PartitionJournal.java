@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
 /**
- * Makes a partition's small batches and its settlements durable in a {@link JournalFile}. Settlements move on to the {@link SettledStore} when
- * they become many, or before they justify deleting a file. Not thread-safe; owned by the partition's thread.
+ * Makes a partition's small batches and its settlements durable in a {@link JournalFile}. Settlements move on to the
+ * {@link SettledStore} when they become many, or before they justify deleting a file. Not thread-safe; owned by the
+ * partition's thread.
  */
 public final class PartitionJournal {
 
@@ -87,7 +88,9 @@ public final class PartitionJournal {
         inheritsBatches = true;
     }
 
-    /** Precedes each append. Recovery can tell a torn write from a loss only if it knows the state before that write. */
+    /**
+     * Precedes each append. Recovery can tell a torn write from a loss only if it knows the state before that write.
+     */
     public void prepare(long endOffset, boolean sync) {
         if (!saved) {
             save(endOffset, sync);
@@ -168,8 +171,8 @@ public final class PartitionJournal {
     }
 
     /**
-     * Writes all settlements, so that they survive a crash of the process. A few may wait for the fsync of the next batch, or of a later
-     * checkpoint. At low rates, that halves the pages written.
+     * Writes all settlements, so that they survive a crash of the process. A few may wait for the fsync of the next
+     * batch, or of a later checkpoint. At low rates, that halves the pages written.
      */
     public void checkpoint(long endOffset, PartitionSettings settings) {
         boolean fresh = recentCount > 0;
@@ -242,7 +245,10 @@ public final class PartitionJournal {
         return share != null && share.holdsLeftover();
     }
 
-    /** Saves the settlements that recovery has found, and releases a leftover shared journal. Its batches must be in a segment. */
+    /**
+     * Saves the settlements that recovery has found, and releases a leftover shared journal. Its batches must be in a
+     * segment.
+     */
     public void releaseLeftover(long endOffset, boolean sync) {
         Assert.state(!inheritsBatches, "a journal is released with batches that are in no segment");
         if (share != null && share.holdsLeftover()) {

@@ -17,8 +17,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's settled offsets, apart from the latest ones in its {@link JournalFile}. Losing the file, or its last writes, only causes
- * duplicates.
+ * A partition's settled offsets, apart from the latest ones in its {@link JournalFile}. Losing the file, or its last
+ * writes, only causes duplicates.
  *
  * <pre>
  * file  settled
@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *     4  CRC-32C of all of the state before
  * </pre>
  *
- * Once the additions are as large as a complete state, and in a new process, the file is replaced as an {@link AtomicFile}. Not
- * thread-safe; owned by the partition's thread.
+ * Once the additions are as large as a complete state, and in a new process, the file is replaced as an
+ * {@link AtomicFile}. Not thread-safe; owned by the partition's thread.
  */
 public final class SettledStore {
 

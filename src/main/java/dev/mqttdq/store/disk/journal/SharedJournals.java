@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The journals that the current partitions of a bridge share, so that one commit costs one fsync.
  *
- * <p>After a crash, each partition reads its entries from the {@link LeftoverJournal} in place, so opening writes nothing and depends on
- * no other partition. The file is deleted when all have released it. Until then, there is no new shared journal. Thread-safe.
+ * <p>After a crash, each partition reads its entries from the {@link LeftoverJournal} in place, so opening writes
+ * nothing and depends on no other partition. The file is deleted when all have released it. Until then, there is no new
+ * shared journal. Thread-safe.
  */
 public final class SharedJournals {
 
@@ -36,7 +37,9 @@ public final class SharedJournals {
     /** The journals by bridge directory. Each has its own lock, so that a hung volume blocks no other. */
     private final Map<Path, Slot> slots = new ConcurrentHashMap<>();
 
-    /** Failed reads are counted by partition, so that the attempts of several do not add up and cut the back-off short. */
+    /**
+     * Failed reads are counted by partition, so that the attempts of several do not add up and cut the back-off short.
+     */
     private final Map<Path, UnreadablePages> failedReads = new ConcurrentHashMap<>();
 
     private static final class Slot {

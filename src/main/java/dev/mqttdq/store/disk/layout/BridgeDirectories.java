@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists every directory that holds a bridge's queue, so that orphans are found wherever {@code queue.base_dir} pointed. Paths
- * inside the data directory are stored relative to it, so that a backup can be restored elsewhere.
+ * Lists every directory that holds a bridge's queue, so that orphans are found wherever {@code queue.base_dir} pointed.
+ * Paths inside the data directory are stored relative to it, so that a backup can be restored elsewhere.
  */
 public final class BridgeDirectories implements BridgeLogs {
 
@@ -68,7 +68,9 @@ public final class BridgeDirectories implements BridgeLogs {
         }
     }
 
-    /** Earlier formats stored absolute paths. In a restored backup, the queue is at the longest suffix that exists here. */
+    /**
+     * Earlier formats stored absolute paths. In a restored backup, the queue is at the longest suffix that exists here.
+     */
     private void relocate(Path stored, String bridge) {
         for (int i = 0; i < stored.getNameCount() && !stored.startsWith(dataDir); i++) {
             Path restored = dataDir.resolve(stored.subpath(i, stored.getNameCount()));

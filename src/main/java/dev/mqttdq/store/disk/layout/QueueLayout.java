@@ -37,8 +37,9 @@ import java.util.stream.IntStream;
  * </pre>
  *
  * <p>When {@code buffer_pool_size} changes, a topic may belong to another partition than its queued messages. The old
- * partitions therefore become an earlier generation, new messages go to new partitions, and the generations are published one after
- * the other. That keeps the order per topic. The layout file is written last, so the next start completes an interrupted change.
+ * partitions therefore become an earlier generation, new messages go to new partitions, and the generations are
+ * published one after the other. That keeps the order per topic. The layout file is written last, so the next start
+ * completes an interrupted change.
  *
  * <p>Not thread-safe; no partition may be open while {@link #prepare} runs.
  */
@@ -91,8 +92,8 @@ public final class QueueLayout {
     }
 
     /**
-     * Adopts the queue of a renamed bridge. If this name has a queue already, the adopted backlog is published first. After a crash, the
-     * next attempt completes it.
+     * Adopts the queue of a renamed bridge. If this name has a queue already, the adopted backlog is published first.
+     * After a crash, the next attempt completes it.
      *
      * @param former the directory of the adopted queue
      * @throws StorageException if the adoption is incomplete

@@ -28,7 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log in one directory. Writes block the partition's thread and return completed futures. Belongs to the partition's thread.
+ * A log in one directory. Writes block the partition's thread and return completed futures. Belongs to the partition's
+ * thread.
  */
 final class DiskLog implements PartitionLog {
 
@@ -49,7 +50,10 @@ final class DiskLog implements PartitionLog {
     /** The maximum overhead of a batch. */
     private static final int OVERHEAD_BYTES = 128 * 1024;
 
-    /** Each round through a journal of this size costs a commit of the segment, which writes about eight pages more than its records. */
+    /**
+     * Each round through a journal of this size costs a commit of the segment, which writes about eight pages more than
+     * its records.
+     */
     private static final long JOURNAL_BYTES = 512 * 1024;
 
     /** The resources that all logs of a process share. */
@@ -279,7 +283,9 @@ final class DiskLog implements PartitionLog {
                 && segments.endOffset() > erasedBelow;
     }
 
-    /** A plain bridge settles almost in order, so deleting whole segments is enough, unless a rejected topic pins many. */
+    /**
+     * A plain bridge settles almost in order, so deleting whole segments is enough, unless a rejected topic pins many.
+     */
     private boolean isCompactionDue() {
         if (settings.use() != PartitionSettings.Use.BRIDGE && settings.use() != PartitionSettings.Use.KEPT_COPIES) {
             return compactionDue;

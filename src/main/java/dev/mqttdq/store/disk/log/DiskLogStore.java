@@ -21,10 +21,16 @@ import java.util.concurrent.Executor;
 /** Stores each log in a directory. A process needs exactly one, because it tracks the locked directories. */
 public final class DiskLogStore implements LogStore {
 
-    /** How long the partitions of a bridge wait for each other's part of a commit, which normally follows within a millisecond. */
+    /**
+     * How long the partitions of a bridge wait for each other's part of a commit, which normally follows within a
+     * millisecond.
+     */
     private static final Duration LINGER = Duration.ofMillis(20);
 
-    /** The maximum sizes of a segment, whatever its settings, and of a shared journal. Lower ones make a test reach them. */
+    /**
+     * The maximum sizes of a segment, whatever its settings, and of a shared journal. Lower ones make a test reach
+     * them.
+     */
     record Sizes(long segmentBytes, long sharedJournalBytes) {
         static final Sizes DEFAULT = new Sizes(Long.MAX_VALUE, 4L * 1024 * 1024);
     }
@@ -97,10 +103,11 @@ public final class DiskLogStore implements LogStore {
     }
 
     /**
-     * Deletes the files of a closed partition, and its directory unless that holds foreign files. A crash in between revives no settled
-     * message.
+     * Deletes the files of a closed partition, and its directory unless that holds foreign files. A crash in between
+     * revives no settled message.
      *
-     * @throws StorageException of kind LOCKED if another process has it open or it is no partition, or NEWER if it has a newer format
+     * @throws StorageException of kind LOCKED if another process has it open or it is no partition, or NEWER if it has
+     *     a newer format
      */
     public static void deletePartition(Path partition, Disk disk) {
         PartitionDirectory directory = new PartitionDirectory(partition, disk);

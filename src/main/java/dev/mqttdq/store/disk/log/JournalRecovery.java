@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the records that only the journal holds. Usually they follow the last segment, and stay in the journal. If a torn write or
- * corruption has left gaps, they are written to a new segment, which is no larger than the journal and one commit.
+ * Finds the records that only the journal holds. Usually they follow the last segment, and stay in the journal. If a
+ * torn write or corruption has left gaps, they are written to a new segment, which is no larger than the journal and
+ * one commit.
  */
 final class JournalRecovery {
 

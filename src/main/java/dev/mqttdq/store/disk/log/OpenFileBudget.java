@@ -4,8 +4,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Limits how many logs keep their segment files open while they have no thread. An open MVStore retains a write buffer and a page
- * cache, which hundreds of partitions cannot afford. Thread-safe.
+ * Limits how many logs keep their segment files open while they have no thread. An open MVStore retains a write buffer
+ * and a page cache, which hundreds of partitions cannot afford. Thread-safe.
  */
 final class OpenFileBudget {
 

@@ -27,11 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers a partition from its files: it takes over intact segments, salvages and quarantines corrupt ones, and reports missing records.
- * Of an intact segment it reads only the first and last entry, and what was written after the last checkpoint.
+ * Recovers a partition from its files: it takes over intact segments, salvages and quarantines corrupt ones, and
+ * reports missing records. Of an intact segment it reads only the first and last entry, and what was written after the
+ * last checkpoint.
  *
- * <p>The expected offsets follow from the file names and from the last end that a checkpoint recorded. Later records that a clean
- * truncation removed from the last file cannot be detected.
+ * <p>The expected offsets follow from the file names and from the last end that a checkpoint recorded. Later records
+ * that a clean truncation removed from the last file cannot be detected.
  */
 final class PartitionRecovery {
 
@@ -252,7 +253,8 @@ final class PartitionRecovery {
     /**
      * Salvages a corrupt segment.
      *
-     * @param takeOver receives the replacement before the file is touched, so that it stays readable if a later step fails
+     * @param takeOver receives the replacement before the file is touched, so that it stays readable if a later step
+     *     fails
      * @return the closed replacement; null if nothing was readable
      */
     @Nullable
@@ -262,8 +264,8 @@ final class PartitionRecovery {
     }
 
     /**
-     * Replaces a file by a copy of its intact records. They are read from the file itself if there is no room, or if it is a copy already:
-     * on a device that damages copies, each further one would lose more records.
+     * Replaces a file by a copy of its intact records. They are read from the file itself if there is no room, or if it
+     * is a copy already: on a device that damages copies, each further one would lose more records.
      */
     private @Nullable Segment replace(
             Path file, long first, ScannedBlocks found, boolean corrupt, Consumer<@Nullable Segment> takeOver) {
@@ -298,7 +300,10 @@ final class PartitionRecovery {
         return saved;
     }
 
-    /** Skips records that were never acknowledged, or whose segment was deleted on a full disk before their checkpoint was written. */
+    /**
+     * Skips records that were never acknowledged, or whose segment was deleted on a full disk before their checkpoint
+     * was written.
+     */
     private void passOver(long from, long to) {
         long passed = settled.add(from, to);
         if (passed > 0) {

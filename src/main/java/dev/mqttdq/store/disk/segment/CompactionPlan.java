@@ -5,9 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the segments to compact: those with less than an eighth of live records, or less than half if that also holds for all segments
- * together. The files therefore take at most about twice the live size, and a log that is consumed in order is rarely compacted. A
- * compaction always frees more than it writes.
+ * Chooses the segments to compact: those with less than an eighth of live records, or less than half if that also holds
+ * for all segments together. The files therefore take at most about twice the live size, and a log that is consumed in
+ * order is rarely compacted. A compaction always frees more than it writes.
  *
  * <p>Adjacent segments are merged, to avoid many small files.
  */

@@ -23,9 +23,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index in memory of every record that is physically present in a corrupt segment. It is built by scanning for blocks byte by byte,
- * and trusts only checksums. A file never holds two different records for one offset, so any intact copy will do. Anything that looks
- * like a block inside an intact block is payload.
+ * An index in memory of every record that is physically present in a corrupt segment. It is built by scanning for
+ * blocks byte by byte, and trusts only checksums. A file never holds two different records for one offset, so any
+ * intact copy will do. Anything that looks like a block inside an intact block is payload.
  *
  * <p>The file is only read, so recovery needs no free space. Not thread-safe.
  */
@@ -47,7 +47,9 @@ public final class ScannedBlocks {
     /** A block's header and its position in the file. */
     private record Found(long at, Block header) {}
 
-    /** Intact records with consecutive offsets, and the copies of the block that holds them. Positions omit the gaps. */
+    /**
+     * Intact records with consecutive offsets, and the copies of the block that holds them. Positions omit the gaps.
+     */
     private record Run(long firstOffset, long endOffset, long startPosition, long endPosition, List<Found> copies) {}
 
     private ScannedBlocks(Path file, Disk disk, UnreadablePages unreadable, long from, long to) {
@@ -61,8 +63,8 @@ public final class ScannedBlocks {
     /**
      * Finds the records of {@code [from, to)}.
      *
-     * @throws StorageException of kind NEWER if only blocks of a newer format are found. Beside current blocks they are payload, because
-     *     a file has one format.
+     * @throws StorageException of kind NEWER if only blocks of a newer format are found. Beside current blocks they are
+     *     payload, because a file has one format.
      */
     static ScannedBlocks of(Path file, Disk disk, UnreadablePages unreadable, long from, long to) {
         ScannedBlocks blocks = new ScannedBlocks(file, disk, unreadable, from, to);

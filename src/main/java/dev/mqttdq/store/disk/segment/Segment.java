@@ -28,12 +28,13 @@ import org.jspecify.annotations.Nullable;
  *         2 * f + 1  end marker, if that block was the last of a commit: an empty block at the next offset and position
  * </pre>
  *
- * The last entry is always an end marker, so the end of a segment is known without reading a block. The marker also keeps MVStore from
- * rewriting a block, because the next append changes the marker's page instead. A compacted segment may have gaps between its blocks.
+ * The last entry is always an end marker, so the end of a segment is known without reading a block. The marker also
+ * keeps MVStore from rewriting a block, because the next append changes the marker's page instead. A compacted segment
+ * may have gaps between its blocks.
  *
- * <p>MVStore finds its newest chunk by following a chain from the chunk that its header names. A torn write can break that chain, and
- * MVStore then silently falls back to an older chunk. The header is therefore written with every chunk. A file that opens with an older
- * chunk than its header names was torn, and shows no records until it is salvaged.
+ * <p>MVStore finds its newest chunk by following a chain from the chunk that its header names. A torn write can break
+ * that chain, and MVStore then silently falls back to an older chunk. The header is therefore written with every chunk.
+ * A file that opens with an older chunk than its header names was torn, and shows no records until it is salvaged.
  *
  * <p>Only the process that created a segment writes to it. After a failure or a restart it is read-only.
  * Not thread-safe; owned by the partition's thread.
@@ -109,8 +110,8 @@ public final class Segment {
     }
 
     /**
-     * Opens a file of an earlier process, reading only its first and last entries. A file without entries, or with an index that a torn
-     * write has made unreliable, is an empty segment.
+     * Opens a file of an earlier process, reading only its first and last entries. A file without entries, or with an
+     * index that a torn write has made unreliable, is an empty segment.
      *
      * @param firstOffset from the file name
      * @throws StorageException of kind CORRUPT if it is no segment, or has other offsets

@@ -89,7 +89,10 @@ public final class SegmentSalvage {
         return copy(scanned, Collections.emptyNavigableMap(), scanned.firstOffset(), target);
     }
 
-    /** Merges the records of a scanned segment and of the journal, from one offset on, into a new file; null if there are none. */
+    /**
+     * Merges the records of a scanned segment and of the journal, from one offset on, into a new file; null if there
+     * are none.
+     */
     public @Nullable Segment copy(
             @Nullable Segment scanned, NavigableMap<Long, StoredRecord> journal, long from, Path target) {
         try (SegmentWriter writer = new SegmentWriter(target, directory.disk(), from, clock.millis())) {

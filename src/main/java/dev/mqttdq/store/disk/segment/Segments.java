@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The segments of a partition in order: appends to the last, reads from all, and deletes those that are fully settled.
  *
- * <p>A small batch goes to the {@link PartitionJournal}, and stays in memory until later batches make a commit worthwhile. A segment file
- * therefore gets each block once. Confined to the partition's thread.
+ * <p>A small batch goes to the {@link PartitionJournal}, and stays in memory until later batches make a commit
+ * worthwhile. A segment file therefore gets each block once. Confined to the partition's thread.
  */
 public final class Segments {
 
@@ -64,7 +64,10 @@ public final class Segments {
         add(segment);
     }
 
-    /** Takes over the records that only an earlier process's journal holds. They stay there until they are written to a segment. */
+    /**
+     * Takes over the records that only an earlier process's journal holds. They stay there until they are written to a
+     * segment.
+     */
     public void adopt(Block left) {
         journal.inheritBatches();
         adopt(holdJournalOnly(left));
@@ -131,7 +134,10 @@ public final class Segments {
         }
     }
 
-    /** Replaces the sealed segments of {@code [from, to)} with a compacted one. The settlements of all omitted records must be durable. */
+    /**
+     * Replaces the sealed segments of {@code [from, to)} with a compacted one. The settlements of all omitted records
+     * must be durable.
+     */
     public void replace(long from, long to, Segment rewritten) {
         rewritten.count(settled);
         rewritten.moveTo(directory.segment(from, to));
@@ -157,8 +163,8 @@ public final class Segments {
     }
 
     /**
-     * Removes a gap or an undecodable record from the totals, before it is marked as settled. It reads only the block that revealed the
-     * loss, because a failure in another one would not lead to a repair.
+     * Removes a gap or an undecodable record from the totals, before it is marked as settled. It reads only the block
+     * that revealed the loss, because a failure in another one would not lead to a repair.
      */
     public void lose(long from, long to) {
         Map.Entry<Long, Segment> entry = segments.floorEntry(from);
@@ -452,7 +458,10 @@ public final class Segments {
         }
     }
 
-    /** Deletes all segments, including the active one, and the journal. Every record must be settled in the settled store. */
+    /**
+     * Deletes all segments, including the active one, and the journal. Every record must be settled in the settled
+     * store.
+     */
     public void deleteAll() {
         deleteConsumed(0);
         if (journalOnly != null) {

@@ -22,7 +22,10 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
-/** Sends heartbeats and frequently rewritten documents outside transactions; only the latest value of a key is sent. Thread-safe. */
+/**
+ * Sends heartbeats and frequently rewritten documents outside transactions; only the latest value of a key is sent.
+ * Thread-safe.
+ */
 public final class BestEffortWriter implements AutoCloseable {
     private static final int MAX_UNSENT = 20_000;
     private static final Duration INTERVAL = Duration.ofMillis(250);

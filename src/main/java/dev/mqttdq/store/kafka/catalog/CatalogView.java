@@ -26,8 +26,8 @@ import org.apache.kafka.common.errors.InterruptException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalog topic in memory. A record's value is the format version (1 byte), whether it is durable (1), and the deflated document.
- * Thread-safe; updated by the one thread that follows the topic.
+ * The catalog topic in memory. A record's value is the format version (1 byte), whether it is durable (1), and the
+ * deflated document. Thread-safe; updated by the one thread that follows the topic.
  */
 public final class CatalogView {
     private static final int HEADER_BYTES = 2;

@@ -33,8 +33,8 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes atomic changes to the catalog. All instances use one transactional ID as an optimistic lock: taking it fences the previous
- * holder, so a commit succeeds only if nobody else has written since the catalog was read. Thread-safe.
+ * Makes atomic changes to the catalog. All instances use one transactional ID as an optimistic lock: taking it fences
+ * the previous holder, so a commit succeeds only if nobody else has written since the catalog was read. Thread-safe.
  */
 public final class CatalogWriter implements AutoCloseable {
     private static final int MAX_WAITING = 10_000;

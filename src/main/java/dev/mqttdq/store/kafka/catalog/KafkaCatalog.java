@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The catalog in a compacted topic that every instance follows. Reads come from memory. */
 public final class KafkaCatalog implements Catalog {
-    /** Separates a key from the ID of an appended part. Parts are records of their own, so that several instances can append. */
+    /**
+     * Separates a key from the ID of an appended part. Parts are records of their own, so that several instances can
+     * append.
+     */
     private static final String PART = "\0";
 
     private final CatalogView view;

@@ -11,7 +11,10 @@ import org.apache.kafka.common.security.auth.SslEngineFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
-/** Lets Kafka clients use a Spring SSL bundle. The bundle is looked up for each connection, so rotated certificates apply. */
+/**
+ * Lets Kafka clients use a Spring SSL bundle. The bundle is looked up for each connection, so rotated certificates
+ * apply.
+ */
 public final class BundleSslEngineFactory implements SslEngineFactory {
     static final String BUNDLE = "mqtt-dq.ssl.bundle";
 

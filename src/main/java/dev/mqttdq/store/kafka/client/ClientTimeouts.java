@@ -3,7 +3,10 @@ package dev.mqttdq.store.kafka.client;
 import dev.mqttdq.config.settings.EngineSettings;
 import java.util.Map;
 
-/** The timeouts of the Kafka clients, in milliseconds. Those that are not configured follow those that are, as the client demands. */
+/**
+ * The timeouts of the Kafka clients, in milliseconds. Those that are not configured follow those that are, as the
+ * client demands.
+ */
 record ClientTimeouts(
         int request, int delivery, int transaction, int admin, int maxConnectionSetup, int maxRetryBackoff) {
     /** Short, so that a dead node delays work by seconds. */
@@ -37,7 +40,9 @@ record ClientTimeouts(
         return (int) Math.min(Integer.MAX_VALUE, value == null ? otherwise : Long.parseLong(value.strip()));
     }
 
-    /** How long a call of a transactional producer blocks. Two attempts to commit outlast the delivery of the records. */
+    /**
+     * How long a call of a transactional producer blocks. Two attempts to commit outlast the delivery of the records.
+     */
     int block() {
         return Math.max(COMMIT, delivery / 2);
     }

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A thread that repeats a blocking step until it is closed. It retries failures, and keeps the last one for the status. */
+/**
+ * A thread that repeats a blocking step until it is closed. It retries failures, and keeps the last one for the status.
+ */
 public final class LoopThread implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(LoopThread.class);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);

@@ -7,8 +7,9 @@ import org.apache.kafka.clients.admin.Admin;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jars of {@code engine.kafka.plugin_dir}. Kafka, JAAS and the plugins' own libraries find classes through the thread's context
- * class loader, so only the Kafka clients see them. The service's libraries take precedence. Thread-safe.
+ * The jars of {@code engine.kafka.plugin_dir}. Kafka, JAAS and the plugins' own libraries find classes through the
+ * thread's context class loader, so only the Kafka clients see them. The service's libraries take precedence.
+ * Thread-safe.
  */
 public final class Plugins {
     private final ClassLoader loader;

@@ -63,8 +63,9 @@ public final class Throttling {
     }
 
     /**
-     * How much longer a record may take from a producer to a consumer; zero without throttling. Each of them waits for its delay.
-     * After a burst, Kafka also answers fetches with no records until its average has fallen, and reports only short delays for that.
+     * How much longer a record may take from a producer to a consumer; zero without throttling. Each of them waits for
+     * its delay. After a burst, Kafka also answers fetches with no records until its average has fallen, and reports
+     * only short delays for that.
      */
     public Duration addedLatency() {
         Duration delay = longest;

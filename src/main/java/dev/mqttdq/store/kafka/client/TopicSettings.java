@@ -11,8 +11,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that topics are created with, and those that they must have. The two differ because managed services refuse many
- * settings whose defaults are safe. Immutable.
+ * The settings that topics are created with, and those that they must have. The two differ because managed services
+ * refuse many settings whose defaults are safe. Immutable.
  */
 final class TopicSettings {
     static final String FLUSH = "flush.messages";
@@ -43,7 +43,8 @@ final class TopicSettings {
 
     /**
      * @param unsafe why the topic must not be used
-     * @param warnings guarantees that are weaker than usual or unverified; they name no topic, because most apply to all
+     * @param warnings guarantees that are weaker than usual or unverified; they name no topic, because most apply to
+     *     all
      */
     record Verdict(List<String> unsafe, List<String> warnings) {}
 
@@ -83,7 +84,10 @@ final class TopicSettings {
         return accepted;
     }
 
-    /** Returns the optional settings in the order in which they are tried. Some policies demand the first; a repeated key is a second choice. */
+    /**
+     * Returns the optional settings in the order in which they are tried. Some policies demand the first; a repeated
+     * key is a second choice.
+     */
     private List<Map.Entry<String, String>> optional(Kind kind) {
         List<Map.Entry<String, String>> all = new ArrayList<>();
         all.add(Map.entry(MIN_IN_SYNC, String.valueOf(minimums.get(MIN_IN_SYNC))));

@@ -41,7 +41,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates, verifies, trims and deletes the deployment's topics. Methods block and throw {@link StorageException}. Thread-safe. */
+/**
+ * Creates, verifies, trims and deletes the deployment's topics. Methods block and throw {@link StorageException}.
+ * Thread-safe.
+ */
 public final class Topics implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Topics.class);
     private static final Duration METADATA_DELAY = Duration.ofMillis(100);

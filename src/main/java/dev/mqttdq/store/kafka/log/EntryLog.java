@@ -6,7 +6,10 @@ import java.util.function.Consumer;
 
 /** One Kafka partition, as its only writer sees it. Failures are {@link StorageException}s. */
 public interface EntryLog {
-    /** Commits an entry. Writes complete in order, on any thread. A failed one may be stored, so all later ones fail too. */
+    /**
+     * Commits an entry. Writes complete in order, on any thread. A failed one may be stored, so all later ones fail
+     * too.
+     */
     CompletableFuture<Entry> write(Entry.Type type, byte[] body);
 
     /** Reads the committed entries of {@code [from, to)} that still exist. Blocks. */

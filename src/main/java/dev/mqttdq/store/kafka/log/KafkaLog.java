@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log in one Kafka partition. Kafka can only trim the start, so old messages are moved to the end once most around them are
- * settled. The log is trimmed only after a checkpoint that no longer needs the start has been committed.
+ * A log in one Kafka partition. Kafka can only trim the start, so old messages are moved to the end once most around
+ * them are settled. The log is trimmed only after a checkpoint that no longer needs the start has been committed.
  */
 public final class KafkaLog implements PartitionLog {
     /** With the next limit, this bounds the replay at a takeover. */
@@ -140,7 +140,10 @@ public final class KafkaLog implements PartitionLog {
         return write.applied();
     }
 
-    /** Applies the committed entries in the order of the log. After a failure the index may lack a stored entry, so only reopening can continue. */
+    /**
+     * Applies the committed entries in the order of the log. After a failure the index may lack a stored entry, so only
+     * reopening can continue.
+     */
     private void applyCommitted() {
         while (!inFlight.isEmpty() && inFlight.element().committed().isDone()) {
             Write write = inFlight.remove();

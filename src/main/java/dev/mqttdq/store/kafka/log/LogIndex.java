@@ -15,8 +15,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the unsettled messages of a log are in Kafka. A checkpoint stores it, so a takeover does not read the backlog. Owned by the
- * partition's thread.
+ * Where the unsettled messages of a log are in Kafka. A checkpoint stores it, so a takeover does not read the backlog.
+ * Owned by the partition's thread.
  */
 final class LogIndex {
     private static final long SLACK_BYTES = 4 << 20;
@@ -47,7 +47,9 @@ final class LogIndex {
         return endOffset;
     }
 
-    /** The Kafka offset where a replay begins. Writes in flight precede a checkpoint in the log but are not part of it. */
+    /**
+     * The Kafka offset where a replay begins. Writes in flight precede a checkpoint in the log but are not part of it.
+     */
     long appliedTo() {
         return appliedTo;
     }
@@ -161,7 +163,10 @@ final class LogIndex {
         bytes -= extent.bytes;
     }
 
-    /** Whether a few old messages retain much of the log. Allows a block header for each, or moving them would never end. */
+    /**
+     * Whether a few old messages retain much of the log. Allows a block header for each, or moving them would never
+     * end.
+     */
     boolean isSparse() {
         return neededBytes() > 2 * (bytes + messages * Block.HEADER_BYTES) + SLACK_BYTES;
     }

@@ -18,8 +18,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 
 /**
- * The few Kafka consumers through which all logs are read, which bounds connections and fetch buffers. Kafka fills every fetch up to
- * the consumer's fixed size, so each read uses a consumer whose size just covers it. Thread-safe.
+ * The few Kafka consumers through which all logs are read, which bounds connections and fetch buffers. Kafka fills
+ * every fetch up to the consumer's fixed size, so each read uses a consumer whose size just covers it. Thread-safe.
  */
 public final class Readers implements AutoCloseable {
     private static final int CONCURRENT_READS = 4;
@@ -64,7 +64,10 @@ public final class Readers implements AutoCloseable {
         }
     }
 
-    /** A larger range consists of whole pieces, which Kafka returns one at a time and without excess if they exceed the size. */
+    /**
+     * A larger range consists of whole pieces, which Kafka returns one at a time and without excess if they exceed the
+     * size.
+     */
     private static int fetchBytes(long expectedBytes) {
         return Arrays.stream(FETCH_KILOBYTES)
                         .filter(kilobytes -> kilobytes * 1000L >= expectedBytes)

@@ -9,8 +9,9 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Key hashes and priorities in entries of their own, so that a new owner need not read the payloads. Each tag is the offset (8 bytes),
- * size (4), whether there is a key (1), its hash (16), the arrival of a resent message (8) and the priority (1).
+ * Key hashes and priorities in entries of their own, so that a new owner need not read the payloads. Each tag is the
+ * offset (8 bytes), size (4), whether there is a key (1), its hash (16), the arrival of a resent message (8) and the
+ * priority (1).
  */
 final class StoredTags {
     private static final int TAG_BYTES = 38;

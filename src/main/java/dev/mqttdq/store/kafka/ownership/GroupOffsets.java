@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The group's committed offsets. Kafka accepts them only from a current member, so a commit proves the assignment. Nobody reads the
- * slots topic, but the offsets follow its end, or monitors would show a growing lag. Belongs to the group's worker,
- * except for {@link #forget}.
+ * The group's committed offsets. Kafka accepts them only from a current member, so a commit proves the assignment.
+ * Nobody reads the slots topic, but the offsets follow its end, or monitors would show a growing lag. Belongs to the
+ * group's worker, except for {@link #forget}.
  */
 final class GroupOffsets {
     private static final Logger log = LoggerFactory.getLogger(GroupOffsets.class);
@@ -33,7 +33,10 @@ final class GroupOffsets {
         consumer.commitSync(offsets(List.of(writer)), timeout);
     }
 
-    /** Does not block. A quota can delay transactions beyond the lease time, so these commits renew the leases meanwhile. */
+    /**
+     * Does not block. A quota can delay transactions beyond the lease time, so these commits renew the leases
+     * meanwhile.
+     */
     void update(KafkaConsumer<?, ?> consumer, List<SlotWriter> active) {
         long now = context.nanoTime().getAsLong();
         boolean throttled = context.clients().throttling.isActive();

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The instances of the deployment, from their heartbeats in one Kafka partition. Ages are measured on the local monotonic clock.
- * Used for routing and for agreement on the configuration, never for fencing. Thread-safe.
+ * The instances of the deployment, from their heartbeats in one Kafka partition. Ages are measured on the local
+ * monotonic clock. Used for routing and for agreement on the configuration, never for fencing. Thread-safe.
  */
 public final class Members {
     /** A silent instance may only be reconnecting, so its configuration counts for this many timeouts. */

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This instance's membership in the consumer group that assigns the slots. Thread-safe; the consumer belongs to its worker. */
+/**
+ * This instance's membership in the consumer group that assigns the slots. Thread-safe; the consumer belongs to its
+ * worker.
+ */
 public final class SlotGroup implements ConsumerRebalanceListener, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SlotGroup.class);
     private static final Duration POLL = Duration.ofSeconds(1);

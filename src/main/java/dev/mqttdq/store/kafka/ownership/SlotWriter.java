@@ -28,15 +28,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One claim of a slot. It fences the former owner, then commits all waiting writes of the slot's logs in one transaction at a time.
- * Any failure ends the claim, because only reopening the logs can tell what was stored. Thread-safe; the producer belongs to its thread.
+ * One claim of a slot. It fences the former owner, then commits all waiting writes of the slot's logs in one
+ * transaction at a time. Any failure ends the claim, because only reopening the logs can tell what was stored.
+ * Thread-safe; the producer belongs to its thread.
  */
 public final class SlotWriter implements Lease {
     private static final Logger log = LoggerFactory.getLogger(SlotWriter.class);
     private static final int HEARTBEATS_PER_LEASE = 4;
     private static final int COMMIT_ATTEMPTS = 2;
 
-    /** Two request timeouts. Well below the time after which the commit fails, so that the nodes can be probed meanwhile. */
+    /**
+     * Two request timeouts. Well below the time after which the commit fails, so that the nodes can be probed
+     * meanwhile.
+     */
     private static final Duration SLOW_COMMIT = Duration.ofSeconds(6);
 
     private static final int THROTTLED_COMMIT_ATTEMPTS = 6;

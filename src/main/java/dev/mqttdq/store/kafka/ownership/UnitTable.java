@@ -110,7 +110,10 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
         return units.values().stream().mapToInt(Unit::slot).max().orElse(FIRST_SLOT) + 1;
     }
 
-    /** The lowest of the slots with the fewest units. Kafka balances by count, so empty slots are filled before new ones are added. */
+    /**
+     * The lowest of the slots with the fewest units. Kafka balances by count, so empty slots are filled before new ones
+     * are added.
+     */
     int leastUsedSlot(int maxSlots) {
         Map<Integer, Long> counts =
                 units.values().stream().collect(Collectors.groupingBy(Unit::slot, Collectors.counting()));

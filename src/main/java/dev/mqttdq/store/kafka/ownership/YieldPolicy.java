@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when this instance leaves its slots to the others. Kafka keeps a member for as long as it reaches the group coordinator,
- * even if it cannot work. The last member never yields. Runs on one worker; any thread may call {@link #reason}.
+ * Decides when this instance leaves its slots to the others. Kafka keeps a member for as long as it reaches the group
+ * coordinator, even if it cannot work. The last member never yields. Runs on one worker; any thread may call
+ * {@link #reason}.
  */
 public final class YieldPolicy {
     private static final Logger log = LoggerFactory.getLogger(YieldPolicy.class);

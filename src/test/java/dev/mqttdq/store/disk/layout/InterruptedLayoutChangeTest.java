@@ -28,7 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Renames and changes of {@code buffer_pool_size} keep every message and its order, wherever a crash interrupts them. */
+/**
+ * Renames and changes of {@code buffer_pool_size} keep every message and its order, wherever a crash interrupts them.
+ */
 class InterruptedLayoutChangeTest {
 
     private static final int CHANGES = 4;

@@ -321,7 +321,9 @@ class CorruptionTest {
         assertThat(note).hasContent("hello");
     }
 
-    /** Whoever publishes may send the bytes of a block: they become no message when a file is searched for its blocks. */
+    /**
+     * Whoever publishes may send the bytes of a block: they become no message when a file is searched for its blocks.
+     */
     @Test
     void doesNotMistakeAPayloadForABlock() throws IOException {
         BlockBuilder forged = new BlockBuilder(1, 0);

@@ -36,7 +36,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A log keeps what it has acknowledged through any sequence of kills and power failures, also in the middle of its recovery. */
+/**
+ * A log keeps what it has acknowledged through any sequence of kills and power failures, also in the middle of its
+ * recovery.
+ */
 class PowerFailureTest {
 
     private static final int RUNS_PER_SEED = 12;

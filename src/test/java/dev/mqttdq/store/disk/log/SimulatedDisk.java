@@ -32,12 +32,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * A disk that knows what a power failure would leave. The files are real, but nothing is really synced: an fsync records a file's
- * content, and a directory fsync its entries. A power failure keeps, drops or tears everything newer. As on journalling file systems,
- * a rename between two directories is never applied by half.
+ * A disk that knows what a power failure would leave. The files are real, but nothing is really synced: an fsync
+ * records a file's content, and a directory fsync its entries. A power failure keeps, drops or tears everything newer.
+ * As on journalling file systems, a rename between two directories is never applied by half.
  *
- * <p>Like a card without power-safe overwrite, it can also destroy one page of each file being written, with the fsynced bytes in it.
- * A page can be unreadable until it is written again.
+ * <p>Like a card without power-safe overwrite, it can also destroy one page of each file being written, with the
+ * fsynced bytes in it. A page can be unreadable until it is written again.
  */
 public final class SimulatedDisk {
 
@@ -304,7 +304,10 @@ public final class SimulatedDisk {
         disk.leave(full ? 0 : Long.MAX_VALUE);
     }
 
-    /** The volume is full, and another program has taken its reserve too: a write that needs a new page fails with ENOSPC. */
+    /**
+     * The volume is full, and another program has taken its reserve too: a write that needs a new page fails with
+     * ENOSPC.
+     */
     public void setExhausted(boolean full) {
         exhausted = full;
         setFull(full);
@@ -346,7 +349,9 @@ public final class SimulatedDisk {
         }
     }
 
-    /** Runs an action just before the nth fsync from now, to end the process in the middle of a write. 0 cancels that. */
+    /**
+     * Runs an action just before the nth fsync from now, to end the process in the middle of a write. 0 cancels that.
+     */
     public void beforeSync(int nth, Runnable action) {
         syncsUntilFailure = nth;
         beforeLastSync = action;

@@ -37,8 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Opens what a crash would leave of a partition that is written to, for a crash at every page of every write, and of each
- * combination that a device may have written of what was not forced.
+ * Opens what a crash would leave of a partition that is written to, for a crash at every page of every write, and of
+ * each combination that a device may have written of what was not forced.
  */
 class TornWriteTest {
 
