@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param key the setting, such as {@code bridges.to-cloud.pool_size}
  * @param value its value, truncated and without control characters; null if there is nothing to show
- * @param requirement what is wrong or allowed, as a phrase that follows the key
+ * @param allowed the error text, as a phrase that follows the key. The name is a JSON field of the API.
  */
-public record Problem(String key, @Nullable String value, String requirement) {
+public record Problem(String key, @Nullable String value, String allowed) {
 
     public static String lines(List<Problem> problems) {
         return problems.stream().map(problem -> "  - " + problem).collect(Collectors.joining("\n"));
@@ -19,6 +19,6 @@ public record Problem(String key, @Nullable String value, String requirement) {
 
     @Override
     public String toString() {
-        return key + ": " + requirement + (value == null ? "" : ", not '" + value + "'");
+        return key + ": " + allowed + (value == null ? "" : ", not '" + value + "'");
     }
 }

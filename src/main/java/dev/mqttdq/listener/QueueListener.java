@@ -317,7 +317,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
         if (problems.isEmpty()) {
             problem = null;
         } else {
-            cannotOpen(problems.stream().map(Problem::requirement).collect(Collectors.joining("; ")), running);
+            cannotOpen(problems.stream().map(Problem::allowed).collect(Collectors.joining("; ")), running);
         }
         context.routing()
                 .reportPort(

@@ -109,7 +109,7 @@ class SiteValuesTest {
                         .property("mqtt-dq.node-name", node)
                         .problems())
                 .hasSize(2)
-                .allMatch(problem -> problem.requirement().endsWith("change mqtt-dq.node-name"));
+                .allMatch(problem -> problem.allowed().endsWith("change mqtt-dq.node-name"));
     }
 
     @ParameterizedTest

@@ -223,7 +223,7 @@ public record BridgeSnapshot(
                 .toList();
     }
 
-    /** Returns the configured state. */
+    /** The configured state. */
     @JsonProperty
     String configState() {
         return enabled ? "enabled" : "disabled";

@@ -245,7 +245,7 @@ class EverySettingTest {
             """)
     void namesThePlace(String text, String place) {
         assertThat(ConfigurationSources.hocon(text).problems())
-                .anyMatch(problem -> problem.requirement().contains(place));
+                .anyMatch(problem -> problem.allowed().contains(place));
     }
 
     @Test
