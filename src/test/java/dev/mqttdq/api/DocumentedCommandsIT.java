@@ -116,7 +116,8 @@ class DocumentedCommandsIT {
                         .filter(block -> ASSIGNMENTS.matcher(block).matches())
                         .toList());
         return blocks.stream()
-                .filter(block -> block.contains("curl ") || block.startsWith("openssl "))
+                // Other openssl commands need the earlier steps of their tutorial, whose own test runs them.
+                .filter(block -> block.contains("curl ") || block.startsWith("openssl req "))
                 .map(block ->
                         new Commands(document + ": " + block.lines().findFirst().orElseThrow(), variables + block));
     }

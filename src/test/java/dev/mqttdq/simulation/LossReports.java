@@ -17,7 +17,7 @@ final class LossReports {
     private static final String LOSING = "Messages are being lost: ";
 
     private final World world;
-    private final Map<Object, Long> lostByBridge = new IdentityHashMap<>();
+    private final IdentityHashMap<Object, Long> lostByBridge = new IdentityHashMap<>();
 
     LossReports(World world) {
         this.world = world;
