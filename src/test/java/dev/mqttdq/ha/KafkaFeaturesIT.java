@@ -118,7 +118,8 @@ class KafkaFeaturesIT {
                         moved.path("publish").asInt(),
                         moved.at("/drop_by_reason/deleted").asInt()))
                 .containsExactly(61, 60, 1);
-        assertThat(site.local.log()).doesNotContain("UNSUBSCRIBE from mqtt-dq-a\n");
+        // Only the polls of the broker's drop counter may unsubscribe.
+        assertThat(site.local.log()).doesNotContainPattern("UNSUBSCRIBE from mqtt-dq-a\n(?!\\d+: \t\\$SYS/)");
         assertThat(owner.dataDir).doesNotExist();
         site.startAll();
         eventually(() -> assertThat(
