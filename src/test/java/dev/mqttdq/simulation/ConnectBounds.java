@@ -1,5 +1,6 @@
 package dev.mqttdq.simulation;
 
+import dev.mqttdq.config.settings.BridgeSettings.RemoteSession;
 import dev.mqttdq.config.settings.BrokerSettings;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -10,8 +11,8 @@ final class ConnectBounds {
 
     private static final int SAVED_CONNECTS = 6;
 
-    /** Connects are free until eight connections in a row had no acknowledgement. */
-    private static final int FREE_CONNECTS = 8;
+    /** Reconnects are free for eight closes after an acknowledgement. */
+    private static final int FREE_RECONNECTS = 8;
 
     /** A persistent session with MQTT 3.1.1 needs a second connection, which is paid afterwards. */
     private static final int BORROWED_CONNECTS = 2;
@@ -28,6 +29,12 @@ final class ConnectBounds {
     ConnectBounds(World world, Hosts hosts) {
         this.world = world;
         this.hosts = hosts;
+    }
+
+    private boolean hasPersistentSession() {
+        return hosts.all().stream()
+                .flatMap(host -> world.scenario.configuration(host.name).bridges().values().stream())
+                .anyMatch(bridge -> bridge.remoteSession() == RemoteSession.PERSISTENT);
     }
 
     void check(ConnectWatch.Client client) {
@@ -47,7 +54,8 @@ final class ConnectBounds {
         ledger.require(limit == 0 || lastMinute <= limit, "%s connected %d times in a minute", client.id, lastMinute);
         if (!ledger.faults.within(Duration.ofSeconds(70), OWN_CONNECTS::contains)) {
             Duration refill = link.maxReconnectDelay() == null ? REFILL : link.maxReconnectDelay();
-            int paid = Math.min(lastMinute, client.connectsWithoutProgress - FREE_CONNECTS);
+            int free = FREE_RECONNECTS * (hasPersistentSession() ? BORROWED_CONNECTS : 1);
+            int paid = Math.min(lastMinute, client.connectsWithoutProgress - free);
             ledger.require(
                     paid
                             <= SAVED_CONNECTS
