@@ -45,11 +45,11 @@ final class SharedJournal implements AutoCloseable {
         old.status().awaitOk("up");
         try (Publisher publisher = Publisher.to(local)) {
             publisher.publishEach(DELIVERED, 1, TOPICS);
-            old.status().await("up", stats -> stats.publish() == DELIVERED * TOPICS.length);
+            old.status().await("up", stats -> stats.publish() == (long) DELIVERED * TOPICS.length);
             link.refuse();
             // Each partition's fsync of these messages also covers its earlier settlements.
             publisher.publishEach(QUEUED, 1, TOPICS);
-            old.status().await("up", stats -> stats.enqueue() == (DELIVERED + QUEUED) * TOPICS.length);
+            old.status().await("up", stats -> stats.enqueue() == (long) (DELIVERED + QUEUED) * TOPICS.length);
         }
         old.kill();
     }
