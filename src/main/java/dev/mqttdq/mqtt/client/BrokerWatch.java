@@ -41,15 +41,12 @@ final class BrokerWatch implements ConnectionObserver {
         final MqttConnection connection;
         final ConnectionSettings settings;
         private final long startedAt;
-        private final ConnectBudget budget;
-
-        /** Whether a CONNECT may be in transit that the budget has not counted. */
-        private boolean uncharged;
+        private final BudgetObserver budget;
 
         volatile @Nullable Long acceptedAtNanos;
         volatile @Nullable Disconnect end;
 
-        private Watched(MqttConnection connection, ConnectionSettings settings, ConnectBudget budget, long startedAt) {
+        private Watched(MqttConnection connection, ConnectionSettings settings, BudgetObserver budget, long startedAt) {
             this.budget = budget;
             this.connection = connection;
             this.settings = settings;
@@ -109,7 +106,21 @@ final class BrokerWatch implements ConnectionObserver {
         if (!budgets.containsKey(name)) {
             budgets.values().removeIf(budget -> budget.isUnused(now));
         }
-        return budgets.computeIfAbsent(name, any -> new ConnectBudget(ban, now));
+        return budgets.computeIfAbsent(name, any -> newBudget());
+    }
+
+    ConnectBudget newBudget() {
+        return new ConnectBudget(ban, nanoTime.getAsLong());
+    }
+
+    /** Creates the observer that charges one connection to the budget. */
+    BudgetObserver charging(ConnectBudget budget, BrokerSettings broker) {
+        return new BudgetObserver(broker, budget, ban, this::banned, nanoTime);
+    }
+
+    private synchronized void banned(BrokerSettings broker) {
+        banning = broker;
+        log(Objects.requireNonNull(ban.warning(broker, nanoTime.getAsLong())));
     }
 
     private String connectionName(ConnectionSettings settings) {
@@ -151,28 +162,14 @@ final class BrokerWatch implements ConnectionObserver {
 
     @Override
     public synchronized void connecting(MqttConnection connection, ConnectionSettings settings) {
-        ConnectBudget budget = budget(settings);
-        budget.opening();
+        BudgetObserver budget = charging(budget(settings), settings.broker());
+        budget.connecting(connection, settings);
         connections.put(connection, new Watched(connection, settings, budget, nanoTime.getAsLong()));
     }
 
     @Override
     public synchronized Duration untilAllowed(MqttConnection connection, boolean reopening) {
-        Watched watched = of(connection);
-        long now = nanoTime.getAsLong();
-        if (reopening) {
-            watched.budget.count(now);
-        }
-        Duration wait = watched.budget.untilAllowed(watched.settings.broker(), now);
-        watched.uncharged = wait.isZero();
-        return wait;
-    }
-
-    private void charge(Watched watched, boolean accepted) {
-        if (watched.uncharged) {
-            watched.uncharged = false;
-            watched.budget.charge(watched.settings.broker(), accepted, nanoTime.getAsLong());
-        }
+        return of(connection).budget.untilAllowed(connection, reopening);
     }
 
     @Override
@@ -180,8 +177,7 @@ final class BrokerWatch implements ConnectionObserver {
         Watched watched = of(connection);
         watched.acceptedAtNanos = nanoTime.getAsLong();
         throttle.opened(watched.settings.server());
-        charge(watched, true);
-        ban.accepted(watched.budget);
+        watched.budget.accepted(connection, clientId);
         if (!clientId.equals(watched.settings.clientId())) {
             substituteIds.put(connection, log(substituteIdWarning(watched.settings.clientId(), clientId)));
         }
@@ -192,12 +188,7 @@ final class BrokerWatch implements ConnectionObserver {
         Watched watched = of(connection);
         long now = nanoTime.getAsLong();
         throttle.failed(watched.settings.server(), reason, sockets, watched.startedAt, now);
-        if (ban.refused(watched.budget, watched.budget.recentConnectsIfAccepted(now), reason, now)) {
-            banning = watched.settings.broker();
-            log(Objects.requireNonNull(ban.warning(banning, now)));
-        }
-        watched.uncharged &= !reason.isNotListening();
-        charge(watched, false);
+        watched.budget.attemptFailed(connection, reason, sockets);
     }
 
     @Override
@@ -230,7 +221,7 @@ final class BrokerWatch implements ConnectionObserver {
         long now = nanoTime.getAsLong();
         Watched watched = of(connection);
         watched.end = facts;
-        watched.budget.lost();
+        watched.budget.lost(connection, facts);
         if (closes.size() == MAX_CLOSES) {
             closes.remove(0);
         }
@@ -264,8 +255,7 @@ final class BrokerWatch implements ConnectionObserver {
         if (watched == null) {
             return;
         }
-        charge(watched, false);
-        watched.budget.closed();
+        watched.budget.closed(connection);
         if (watched.acceptedAtNanos != null) {
             throttle.closed(watched.settings.server());
         }

@@ -72,6 +72,9 @@ public final class ClosePolicy {
     /** These steps give about 4 s, because a quota needs time to refill. */
     private static final int RATE_LIMIT_STEPS = 3;
 
+    /** Skips the delays below 16 s, which would still use up every token of the connect budget. */
+    private static final int IDLE_PUBLISHER_STEPS = 4;
+
     /** Some early closes count, because a nearer proxy may close on the message, or the remote on its PUBREL. */
     private static final int EARLY_CLOSES_PER_COUNT = 3;
 
@@ -202,7 +205,12 @@ public final class ClosePolicy {
         failedAttempts = 0;
         unprovenConnections = 1 + Math.max(unprovenConnections, state == State.DISMISSED ? QUICK_RECONNECTS : 0);
         int steps = Math.max(backOffSteps(), ReasonCodes.namesRateLimit(reason.code()) ? RATE_LIMIT_STEPS : 0);
-        return steps == 0 ? QUICK_DELAY : delays.after(steps);
+        if (steps == 0) {
+            return QUICK_DELAY;
+        }
+        // A new message ends a publisher's wait, whereas a subscriber cannot know of one.
+        boolean idlePublisher = state == State.IDLE && !settings.receiving() && workload != Workload.UNKNOWN;
+        return delays.after(idlePublisher ? steps + IDLE_PUBLISHER_STEPS : steps);
     }
 
     private int backOffSteps() {

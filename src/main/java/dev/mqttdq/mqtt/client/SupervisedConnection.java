@@ -6,6 +6,7 @@ import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.mqtt.ConnectionListener;
+import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.MqttConnection;
@@ -87,7 +88,7 @@ public final class SupervisedConnection {
     private @Nullable ServerProbes probes;
     private long connectedSince;
 
-    // Of the latest attempt's broker and client ID; null if the role is not watched, or not throttled.
+    // Of the latest attempt's broker and client ID. An auxiliary connection has only a budget.
     private @Nullable BrokerWatch watch;
     private @Nullable ConnectBudget budget;
     private @Nullable ConnectThrottle throttle;
@@ -103,7 +104,10 @@ public final class SupervisedConnection {
     /** The time for which a new connection still shows a conflict. */
     private Duration conflictVisible = Duration.ZERO;
 
-    /** @param watched whether the broker's {@link BrokerWatch} sees the connections */
+    /**
+     * @param watched whether the broker's {@link BrokerWatch} sees the connections. It does not see auxiliary ones,
+     *     such as the drop counter's, whose closes say nothing about the bridges.
+     */
     private record Role<C extends MqttConnection>(
             BiFunction<ConnectionSettings, ConnectionListener<C>, C> factory,
             ConnectionListener<C> listener,
@@ -122,7 +126,7 @@ public final class SupervisedConnection {
         this.settings = settings;
         this.backOff = backOff;
         this.role = role;
-        policy = new ClosePolicy(backOff, () -> false);
+        policy = new ClosePolicy(backOff, Workload.UNKNOWN);
     }
 
     /** A session that only publishes. The settings are read before each attempt. */
@@ -277,7 +281,8 @@ public final class SupervisedConnection {
             pollAfter(CHECK_POLL, this::connect);
             return;
         }
-        if (waitsForBudget(false, this::connect)) {
+        // An auxiliary connection may be stopped and started with each reconnect of a bridge.
+        if (waitsForBudget(!role.watched(), this::connect)) {
             return;
         }
         state = State.CONNECTING;
@@ -300,12 +305,18 @@ public final class SupervisedConnection {
         return wanted.with(wanted.options().withRotation(rotation));
     }
 
-    private boolean waitsForBudget(boolean needsToken, Runnable askAgain) {
-        ConnectBudget.Wait wait = null;
+    /** An auxiliary connection is never shared, and keeps its budget even if its client ID changes. */
+    private ConnectBudget budgetFor(ConnectionSettings next) {
+        BrokerWatch broker = ioThread.watch(next.broker());
         if (role.watched()) {
-            ConnectionSettings next = nextSettings();
-            wait = ioThread.watch(next.broker()).budget(next).request(next.broker(), needsToken, ioThread.nanoTime());
+            return broker.budget(next);
         }
+        return budget == null ? broker.newBudget() : budget;
+    }
+
+    private boolean waitsForBudget(boolean needsToken, Runnable askAgain) {
+        ConnectionSettings next = nextSettings();
+        ConnectBudget.Wait wait = budgetFor(next).request(next.broker(), needsToken, ioThread.nanoTime());
         budgetWait = wait == null ? null : wait.status();
         if (wait != null) {
             cancelTimers();
@@ -321,10 +332,15 @@ public final class SupervisedConnection {
 
     private void openConnection() {
         ConnectionSettings now = nextSettings();
-        watch = role.watched() ? ioThread.watch(now.broker()) : null;
-        budget = watch == null ? null : watch.budget(now);
-        throttle = watch != null && !now.broker().isLocal() ? watch.throttle() : null;
-        Attempt<?> next = new Attempt<>(now, role);
+        BrokerWatch broker = ioThread.watch(now.broker());
+        budget = budgetFor(now);
+        if (role.watched()) {
+            watch = broker;
+            throttle = now.broker().isLocal() ? null : broker.throttle();
+        }
+        // Network lets the watch observe all other connections, because it knows which ones are shared.
+        ConnectionObserver observer = role.watched() ? now.options().observer() : broker.charging(budget, now.broker());
+        Attempt<?> next = new Attempt<>(now, observer, role);
         attempt = next;
         next.connection.connect();
     }
@@ -489,10 +505,10 @@ public final class SupervisedConnection {
         private final C connection;
         private final ConnectionListener<C> listener;
 
-        Attempt(ConnectionSettings settings, Role<C> role) {
+        Attempt(ConnectionSettings settings, ConnectionObserver observer, Role<C> role) {
             this.settings = settings;
             listener = role.listener();
-            connection = role.factory().apply(settings, this);
+            connection = role.factory().apply(settings.with(settings.options().withObserver(observer)), this);
         }
 
         @Override

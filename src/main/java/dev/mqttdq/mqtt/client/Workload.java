@@ -8,6 +8,9 @@ import dev.mqttdq.mqtt.packet.RemoteException;
  */
 public interface Workload {
 
+    /** The workload of a user that does not report its messages. */
+    Workload UNKNOWN = () -> false;
+
     /** What the user had in flight at a close. */
     enum InFlight {
         NONE,

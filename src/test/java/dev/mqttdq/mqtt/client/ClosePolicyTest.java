@@ -100,7 +100,7 @@ class ClosePolicyTest {
             # times | event | in flight | facts   | state       | delay, ms | action
             1  | 0       | NONE    | -            | IDLE        | 250   | RESEND
             8  | 0       | NONE    | -            | IDLE        | 250   | RESEND
-            9  | 0       | NONE    | -            | IDLE        | 1000  | RESEND
+            9  | 0       | NONE    | -            | IDLE        | 16000 | RESEND
             20 | 0       | NONE    | -            | IDLE        | 60000 | RESEND
             20 | 0       | NONE    | lasting      | IDLE        | 250   | RESEND
             20 | 0       | NONE    | acknowledged | IDLE        | 250   | RESEND

@@ -51,18 +51,20 @@ final class DropCounterConnection implements ConnectionListener<SubscribingConne
         clientId = newClientId();
         requests = new DropCounterRequests(List.of(filter), runtime.loop());
         supervisor = SupervisedConnection.subscribing(
-                new ConnectionLog(subscription.bridge() + " (drop counter)", runtime.loop()::nanoTime),
-                runtime.loop(),
-                network.nextIoThread(),
-                () -> ConnectionSettings.ofReceiver(source, clientId, tested ? Duration.ZERO : source.sessionExpiry()),
-                null,
-                ReceiveBudget.unlimited(),
-                new BackOff(network.random()),
-                this,
-                (connection, publishes) -> runtime.loop()
-                        .execute(() -> publishes.stream()
-                                .filter(publish -> BrokerDropWatch.watches(publish.topic()))
-                                .forEach(counters)));
+                        new ConnectionLog(subscription.bridge() + " (drop counter)", runtime.loop()::nanoTime),
+                        runtime.loop(),
+                        network.nextIoThread(),
+                        () -> ConnectionSettings.ofReceiver(
+                                source, clientId, tested ? Duration.ZERO : source.sessionExpiry()),
+                        null,
+                        ReceiveBudget.unlimited(),
+                        new BackOff(network.random()),
+                        this,
+                        (connection, publishes) -> runtime.loop()
+                                .execute(() -> publishes.stream()
+                                        .filter(publish -> BrokerDropWatch.watches(publish.topic()))
+                                        .forEach(counters)))
+                .guardedBy(runtime.lease());
     }
 
     private String newClientId() {
