@@ -25,12 +25,12 @@ enum Finding {
             BridgeStatus.ERROR,
             StatusRules::bridgeProblem,
             "No instance runs this bridge",
-            "A takeover needs a few seconds. If this lasts, fix the reported error; the {source} buffers messages meanwhile"),
+            "A takeover needs a few seconds. If this lasts, fix the reported error"),
     STORE_BROKEN(
             BridgeStatus.ERROR,
             StatusRules::storeProblem,
             "A queue partition cannot store messages",
-            "Free disk space or fix the permissions of the volume; the {source} keeps the messages" + " meanwhile"),
+            "Free disk space or fix the permissions of the volume"),
     QUEUE_FULL(
             BridgeStatus.ERROR,
             StatusRules::remoteProblem,
@@ -46,7 +46,7 @@ enum Finding {
             BridgeStatus.DISCONNECTED,
             StatusRules::remoteProblem,
             "All connector slots are disconnected",
-            "Check that the remote is reachable and accepts the credentials; messages are queued on disk"),
+            "Check that the remote is reachable and accepts the credentials"),
     NO_NODE_RESPONDED(BridgeStatus.DISCONNECTED, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES),
     SOME_CONNECTED(
             BridgeStatus.PARTIAL,
@@ -133,6 +133,16 @@ enum Finding {
         this.error = error;
         this.sentence = sentence;
         this.advice = advice;
+    }
+
+    /** Where the messages are meanwhile. It follows the advice unless messages are being lost. */
+    String reassurance() {
+        return switch (this) {
+            case NO_OWNER -> "; the {source} buffers messages meanwhile";
+            case STORE_BROKEN -> "; the {source} keeps the messages meanwhile";
+            case NONE_CONNECTED -> "; messages are queued on disk";
+            default -> "";
+        };
     }
 
     boolean isDisconnect() {

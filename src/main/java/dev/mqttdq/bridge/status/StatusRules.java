@@ -17,7 +17,6 @@ import dev.mqttdq.store.PartitionSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,9 +33,6 @@ public final class StatusRules {
     public static final Duration STALL_LIMIT = Duration.ofSeconds(30);
 
     private static final Duration NOTICEABLE_DELAY = Duration.ofSeconds(3);
-
-    /** The end of an advice that is untrue while messages are being lost. */
-    private static final Pattern REASSURANCE = Pattern.compile("; [^;]* on disk$");
 
     private StatusRules() {}
 
@@ -91,15 +87,13 @@ public final class StatusRules {
         Finding finding = finding(bridge);
         Loss loss = LossRules.of(bridge);
         if (loss == null) {
-            return advice(finding, bridge);
+            return advice(finding, bridge, false);
         }
-        String other = isOnly(loss, finding, bridge) ? null : advice(finding, bridge);
-        return other == null || other.equals(loss.advice())
-                ? loss.advice()
-                : loss.advice() + ". " + REASSURANCE.matcher(other).replaceFirst("");
+        String other = isOnly(loss, finding, bridge) ? null : advice(finding, bridge, true);
+        return other == null || other.equals(loss.advice()) ? loss.advice() : loss.advice() + ". " + other;
     }
 
-    private static @Nullable String advice(Finding finding, BridgeSnapshot bridge) {
+    private static @Nullable String advice(Finding finding, BridgeSnapshot bridge, boolean losing) {
         if (bridge.owner() != null && (finding == Finding.STORE_BROKEN || finding == Finding.STORE_DAMAGED)) {
             return "Check the Kafka topic named in the error, and who may change it";
         }
@@ -123,7 +117,8 @@ public final class StatusRules {
             return "Check the broker's log for this client ID, and give each site its own clientid_prefix";
         }
         if (error != null && error.cause().isUnstableConnection()) {
-            return "Check the remote's log, quota, ACL rules and message limits; queued messages stay on disk";
+            return "Check the remote's log, quota, ACL rules and message limits"
+                    + (losing ? "" : "; queued messages stay on disk");
         }
         if (finding == Finding.STALLED && error != null && error.cause() == Cause.REJECTED) {
             return "Check the remote's ACL rules and quota for the rejected topic";
@@ -145,7 +140,9 @@ public final class StatusRules {
         }
         return finding == Finding.OK && bridge.outlook().fullAt() != null
                 ? "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes"
-                : withSource(bridge.source(), finding.advice);
+                : withSource(
+                        bridge.source(),
+                        losing || finding.advice == null ? finding.advice : finding.advice + finding.reassurance());
     }
 
     /** Whether the status is not ok only because the bridge is starting. */

@@ -74,7 +74,7 @@ final class Ban {
                 isActive(now) ? LinkWarning.BANNED : "connects_limited",
                 "%s%s; each client ID connects at most %d times a minute"
                         .formatted(broker.displayName(), event, connectsPerMinute(broker, now)),
-                "Wait for the ban to end, or lift it at the broker; messages are kept. Set %s.max_connects_per_minute below the broker's limit%s"
+                "Wait for the ban to end, or lift it at the broker. Set %s.max_connects_per_minute below the broker's limit%s"
                         .formatted(broker.key(), certain ? "" : ". If there is no ban, check the credentials"));
     }
 }
