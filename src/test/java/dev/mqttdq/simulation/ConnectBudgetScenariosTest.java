@@ -132,6 +132,68 @@ class ConnectBudgetScenariosTest {
         site.runUntil(ofMinutes(1), () -> status("up").contains("the connection fails after publishing"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 4", "10, 4", "1, 1", "10, 1"})
+    void everNewDeniedTopicsDoNotStarveAHealthyOne(int intervalSeconds, int connectors) throws IOException {
+        site.restrictions.hangsUpOn = topic -> topic.startsWith("data/denied");
+        start(UP + "bridges.up.pool_size = " + connectors);
+
+        everySecond(600, second -> {
+            if (second % intervalSeconds == 0) {
+                site.local.publish("data/denied" + second, "x");
+            }
+            publish(second);
+            if (second < 180) {
+                connects.resetPeak();
+            } else {
+                assertThat(site.bridge("up").counts().publish()).isGreaterThan(second - 30);
+            }
+        });
+
+        // A suspicion needs five closes, and the last one costs a token.
+        assertThat(connects.peakPerMinute()).isLessThanOrEqualTo(5 * 6);
+        assertThat(site.bridge("up").counts().dropByReason().get("hung_up")).isPositive();
+        assertThat(site.cloud.values("data/live").stream().distinct().map(Integer::valueOf))
+                .isSorted();
+    }
+
+    /** Some healthy topics are parked untested, in each of the connectors that share the connection. */
+    @Test
+    void everyConnectorGetsToTestItsParkedTopics() throws IOException {
+        site.restrictions.hangsUpOn = topic -> topic.startsWith("data/denied");
+        start(UP);
+
+        everySecond(600, second -> {
+            site.local.publish("data/denied" + second % 50, "x");
+            site.local.publish("data/live" + second % 20, "x");
+        });
+
+        site.runUntil(ofSeconds(10), () -> site.bridge("up").counts().publish() == 600);
+    }
+
+    /** The drop counter has a connection of its own, which follows that of the source session. */
+    @ParameterizedTest
+    @CsvSource({"'', 8", "remotes.cloud.max_connects_per_minute = 3, 3"})
+    void theDropCounterKeepsTheBudget(String setting, int limit) throws IOException {
+        List<ModelConnection> readers = new ArrayList<>();
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                if (connection.clientId.contains("-sys-")) {
+                    readers.add(connection);
+                    site.scheduler.after(ofMillis(500), () -> connection.close("closed by the test"));
+                }
+                return Verdict.ACCEPT;
+            }
+        });
+        start(DOWN + "remotes.cloud { profile = emqx, watch_drops = true }\n" + setting);
+
+        site.run(ofSeconds(7));
+
+        assertThat(readers).hasSizeBetween(3, limit);
+        assertThat(site.bridge("down").localConnected()).isTrue();
+    }
+
     @Test
     void aSubscriberThatWaitsForItsBudgetSaysSoAndHoldsUpNoPublisher() throws IOException {
         site.cloud.model.policies.add(new BrokerPolicy() {
@@ -173,6 +235,24 @@ class ConnectBudgetScenariosTest {
         assertThat(statuses).noneMatch(status -> status.contains("Wrong user name"));
         assertThat(statuses.stream().anyMatch(status -> status.contains("max_connects_per_minute below")))
                 .isEqualTo(bans > 0);
+    }
+
+    @Test
+    void theAdviceForABanDoesNotDenyALoss() throws IOException {
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                return Verdict.reject(0x8a);
+            }
+        });
+        start(UP + "bridges.up.queue { max_total_bytes = 64KB, seg_bytes = 16KB }");
+
+        everySecond(30, second -> site.local.publish("data/live", "x".repeat(10_000)));
+
+        assertThat(status("up"))
+                .startsWith("Messages are being lost")
+                .contains("the ban")
+                .doesNotContain("kept");
     }
 
     @Test

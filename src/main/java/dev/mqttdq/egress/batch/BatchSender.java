@@ -25,7 +25,6 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -102,7 +101,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
             return;
         }
         if (!refusals.parked().isEmpty() && refusals.suspect() == null) {
-            StreamCursor due = retrySlots.nextRetry(this, canAffordHangUp() ? refusals.parked() : Map.of(), now());
+            StreamCursor due = retrySlots.nextRetry(this, refusals::parked, canAffordHangUp(), now());
             if (due != null) {
                 refusals.retry(due);
             }

@@ -410,7 +410,8 @@ public final class PartitionFeed {
         park(message, delay);
     }
 
-    private void park(StoredMessage message, Duration delay) {
+    /** Delays a message and the later ones of its topic, without counting an attempt. */
+    public void park(StoredMessage message, Duration delay) {
         inflight.remove(message.offset());
         attempts.clearSuspect(message.offset());
         parked.park(message, delay);

@@ -6,6 +6,7 @@ import java.util.Comparator;
  * The history of a message that was alone in flight when its connection ended. Times are monotonic.
  *
  * @param count the consecutive hang-ups on its topic; 0 once it is dead-lettered, and before it is first sent alone
+ * @param untilTimeoutNanos what was left of {@code hang_up_timeout_s}; {@link Long#MAX_VALUE} if it is not running
  * @param byRemote false if the last one was a timeout
  * @param description for the status
  */
@@ -15,13 +16,19 @@ public record HangUp(
         Evidence evidence,
         long lastNanos,
         long retryAtNanos,
+        long untilTimeoutNanos,
         boolean byRemote,
         String description) {
 
-    /** A message that a network fault has hit once does not wait for those that always fail. */
-    public static final Comparator<HangUp> RETRY_ORDER = Comparator.<HangUp>comparingInt(
-                    hangUp -> Math.min(hangUp.count, 2))
-            .thenComparing((one, other) -> Long.signum(one.retryAtNanos - other.retryAtNanos));
+    /**
+     * A message whose timeout has expired comes first, because its next attempt ends it either way. Then a message that
+     * a network fault may have hit once goes before those that always fail.
+     */
+    static Comparator<HangUp> retryOrder(long now) {
+        return Comparator.<HangUp, Boolean>comparing(hangUp -> now - hangUp.lastNanos < hangUp.untilTimeoutNanos)
+                .thenComparingInt(hangUp -> Math.min(hangUp.count, 2))
+                .thenComparing((one, other) -> Long.signum(one.retryAtNanos - other.retryAtNanos));
+    }
 
     /**
      * @param failingNanos the time that counts toward {@code hang_up_timeout_s}
@@ -42,7 +49,7 @@ public record HangUp(
      * up.
      */
     public static HangUp untested(long offset, String description, long now) {
-        return new HangUp(offset, 0, new Evidence(now, 0, 0, 0), now, now, false, description);
+        return new HangUp(offset, 0, new Evidence(now, 0, 0, 0), now, now, Long.MAX_VALUE, false, description);
     }
 
     public boolean isUntested() {

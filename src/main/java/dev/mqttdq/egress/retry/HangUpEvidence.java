@@ -46,6 +46,7 @@ public final class HangUpEvidence {
     private final String bridge;
     private final BackOff delays;
     private final RetrySlots retrySlots;
+    private final AcceptedTopics acceptedTopics;
 
     // The clock of the timeouts. A volatile field lets a healthy bridge skip the lock.
     private volatile boolean clockStopped;
@@ -71,6 +72,7 @@ public final class HangUpEvidence {
         this.bridge = bridge;
         this.delays = delays;
         retrySlots = new RetrySlots(now);
+        acceptedTopics = new AcceptedTopics(now);
         recoveredAtNanos = now - MINUTE_NANOS;
         unstableAtNanos = recoveredAtNanos;
         acceptedAtNanos = now;
@@ -78,6 +80,10 @@ public final class HangUpEvidence {
 
     public RetrySlots retrySlots() {
         return retrySlots;
+    }
+
+    public AcceptedTopics acceptedTopics() {
+        return acceptedTopics;
     }
 
     /** Call it at the end of each accepted connection, before {@link #hungUp}. */
@@ -155,8 +161,15 @@ public final class HangUpEvidence {
             count = earlier == null ? 1 : earlier.count() + 1;
             retryAt += Math.min(delays.after(count).toNanos(), untilTimeout);
         }
-        HangUp hangUp =
-                new HangUp(attempt.offset(), count, evidence, now, retryAt, byRemote, describe(attempt.publish()));
+        HangUp hangUp = new HangUp(
+                attempt.offset(),
+                count,
+                evidence,
+                now,
+                retryAt,
+                count == 0 ? Long.MAX_VALUE : untilTimeout,
+                byRemote,
+                describe(attempt.publish()));
         lastHangUp = hangUp;
         retrySlots.hungUp(earlier, now);
         log.debug("{}: {} ({})", bridge, hangUp, attempt.cause().getMessage());

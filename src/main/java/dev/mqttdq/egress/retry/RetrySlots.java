@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,13 +20,21 @@ public final class RetrySlots {
     /** The interval grows by this step with each hang-up, while the remote accepts nothing. */
     private static final long RETRY_STEP_NANOS = Duration.ofMillis(100).toNanos();
 
+    /** Senders poll at least once a second. One that takes longer lacks a connection or a token of its own. */
+    private static final long MAX_YIELD_NANOS = Duration.ofSeconds(2).toNanos();
+
     /** The senders that have a retry due, in the order of their slots. */
     private final Set<Object> waiting = new LinkedHashSet<>();
+
+    /** Null unless the current slot is being kept for the first sender in the line. */
+    private @Nullable Long yieldingSinceNanos;
 
     private long nextSlotNanos;
     private long releasedAtNanos;
     private int hangUpsInARow;
-    private int parkedTopics;
+
+    /** Atomic, because each message reads it. */
+    private final AtomicInteger parkedTopics = new AtomicInteger();
 
     RetrySlots(long now) {
         nextSlotNanos = now;
@@ -33,30 +43,50 @@ public final class RetrySlots {
 
     /**
      * Chooses what a sender retries now; null for nothing. A sender with a retry that is due keeps its place in the
-     * line until it gets its slot or calls {@link #leave}.
+     * line, also while it waits for a token or a connection. Otherwise the one that polls first would use every token
+     * of a shared connection.
+     *
+     * @param affordable whether the sender's connect budget can pay for a close
      */
-    public synchronized <T> @Nullable T nextRetry(Object sender, Map<T, HangUp> parked, long now) {
-        if (now - nextSlotNanos < 0 && waiting.contains(sender)) {
+    public synchronized <T> @Nullable T nextRetry(
+            Object sender, Supplier<Map<T, HangUp>> parked, boolean affordable, long now) {
+        boolean ready = affordable && now - nextSlotNanos >= 0;
+        if (!ready && waiting.contains(sender)) {
             return null;
         }
-        T due = parked.entrySet().stream()
+        T due = parked.get().entrySet().stream()
                 .filter(entry -> now - entry.getValue().retryAtNanos() >= 0
                         || releasedAtNanos - entry.getValue().lastNanos() > 0)
-                .min(Map.Entry.comparingByValue(HangUp.RETRY_ORDER))
+                .min(Map.Entry.comparingByValue(HangUp.retryOrder(now)))
                 .map(Map.Entry::getKey)
                 .orElse(null);
         if (due != null) {
             waiting.add(sender);
-            if (now - nextSlotNanos < 0 || !waiting.iterator().next().equals(sender)) {
+            if (!ready || yieldsToOthers(sender, now)) {
                 return null;
             }
+            yieldingSinceNanos = null;
             postpone(now);
         }
         leave(sender);
         return due;
     }
 
-    public synchronized void leave(Object sender) {
+    private boolean yieldsToOthers(Object sender, long now) {
+        if (waiting.iterator().next().equals(sender)) {
+            return false;
+        }
+        if (yieldingSinceNanos == null) {
+            yieldingSinceNanos = now;
+        }
+        if (now - yieldingSinceNanos >= MAX_YIELD_NANOS) {
+            leave(waiting.iterator().next());
+            yieldingSinceNanos = now;
+        }
+        return !waiting.iterator().next().equals(sender);
+    }
+
+    synchronized void leave(Object sender) {
         waiting.remove(sender);
     }
 
@@ -98,11 +128,11 @@ public final class RetrySlots {
     }
 
     /** The number of parked topics has changed by this much. */
-    public synchronized void countParked(int change) {
-        parkedTopics += change;
+    public void countParked(int change) {
+        parkedTopics.addAndGet(change);
     }
 
-    public synchronized int parkedTopics() {
-        return parkedTopics;
+    public int parkedTopics() {
+        return parkedTopics.get();
     }
 }

@@ -3,6 +3,7 @@ package dev.mqttdq.egress.send;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
+import dev.mqttdq.egress.retry.AcceptedTopics;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
@@ -44,6 +45,7 @@ public final class MessageSender extends Sender<Delivery> {
             DeliveryProblem.Cause.POISON_SUSPECTED,
             "the connection has closed repeatedly with the same messages in flight, so they are sent one at a time to find out whether one is the cause");
 
+    private final AcceptedTopics acceptedTopics;
     private boolean downgradeLogged;
 
     /** The retry of a parked topic. Nothing follows it until its result. */
@@ -57,6 +59,7 @@ public final class MessageSender extends Sender<Delivery> {
 
     public MessageSender(Parts parts, BridgeSettings settings) {
         super(parts, settings);
+        acceptedTopics = hangUps.acceptedTopics();
         nextSlotCheckNanos = now();
     }
 
@@ -65,6 +68,7 @@ public final class MessageSender extends Sender<Delivery> {
         super.connected(limits, moved);
         downgradeLogged &= moved;
         connected = true;
+        acceptedTopics.connected(now());
     }
 
     @Override
@@ -107,15 +111,19 @@ public final class MessageSender extends Sender<Delivery> {
             return;
         }
         nextSlotCheckNanos = now() + SLOT_CHECK_NANOS;
-        Map<Runnable, HangUp> parked = new LinkedHashMap<>();
-        // A slot that cannot be used now would add to a later one.
-        if (!isRestricted() && feeds.any(feed -> !feed.awaitingSlot().isEmpty()) && canAffordHangUp()) {
-            feeds.forEach(feed -> parked.putAll(feed.awaitingSlot()));
-        }
-        Runnable resume = retrySlots.nextRetry(this, parked, now());
+        Runnable resume = retrySlots.nextRetry(this, this::awaitingSlot, canAffordHangUp(), now());
         if (resume != null) {
             resume.run();
         }
+    }
+
+    private Map<Runnable, HangUp> awaitingSlot() {
+        Map<Runnable, HangUp> parked = new LinkedHashMap<>();
+        // A slot that cannot be used now would add to a later one.
+        if (!isRestricted()) {
+            feeds.forEach(feed -> parked.putAll(feed.awaitingSlot()));
+        }
+        return parked;
     }
 
     @Override
@@ -167,12 +175,17 @@ public final class MessageSender extends Sender<Delivery> {
                 reason,
                 ReasonCodes.namesDefect(reason.code())));
         alone.feed.hungUp(alone.message, hangUp);
+        acceptedTopics.remove(alone.message.message().topic());
         return hangUp.isConclusive();
     }
 
     @Override
     protected void interrupt(RemoteException reason, Action action) {
         connected = false;
+        boolean newSuspicion = action == Action.SEND_SINGLY || (action == Action.PARK && retry == null);
+        if (newSuspicion && !hasFewParkedTopics()) {
+            acceptedTopics.requestHeadStart();
+        }
         if (wasAlone(reason)) {
             Kind kind = action == Action.DEAD_LETTER ? Kind.POISON : Kind.INTERRUPTED_ALONE;
             inflight.iterator().next().complete(new PublishFailure(kind, reason));
@@ -233,9 +246,7 @@ public final class MessageSender extends Sender<Delivery> {
         if (stored == null) {
             return false;
         }
-        if (feed.isUntestedSuspect(stored) && !hasFewParkedTopics() && !canAffordHangUp()) {
-            // Its topic waits for the connect budget, so that the others need not.
-            feed.parkSuspect(stored, HangUp.untested(stored.offset(), RESTRICTED.text(), now));
+        if (!hasFewParkedTopics() && parkIfRisky(feed, stored, now)) {
             pump.runSoon();
             return true;
         }
@@ -253,6 +264,22 @@ public final class MessageSender extends Sender<Delivery> {
             deliveries.add(begin(feed, stored, publish));
         }
         return true;
+    }
+
+    /** Lets a topic that may close the connection wait for the connect budget, so that the others need not. */
+    private boolean parkIfRisky(PartitionFeed feed, StoredMessage stored, long now) {
+        if (acceptedTopics.contains(stored.message().topic()) || canAffordHangUp()) {
+            return false;
+        }
+        if (feed.isUntestedSuspect(stored)) {
+            feed.parkSuspect(stored, HangUp.untested(stored.offset(), RESTRICTED.text(), now));
+            return true;
+        }
+        long headStart = acceptedTopics.headStartNanos(now);
+        if (headStart > 0) {
+            feed.park(stored, Duration.ofNanos(headStart));
+        }
+        return headStart > 0;
     }
 
     /** Puts a message of a feed in flight. The window must have room for it. */
@@ -293,6 +320,9 @@ public final class MessageSender extends Sender<Delivery> {
         super.completed(packet, failure);
         if (failure == null) {
             progressed();
+            if (retrySlots.parkedTopics() > 0 && packet instanceof Delivery delivery) {
+                acceptedTopics.add(delivery.message.message().topic());
+            }
         }
         interruptedAmongOthers &= !isResponse(failure);
         if (retry != null && retry.equals(packet)) {

@@ -213,7 +213,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     /** Whether a suspect or a retry may be sent now. */
     protected final boolean canAffordHangUp() {
-        return reconfigured || owner.canAffordHangUp();
+        return reconfigured || (hangUps.acceptedTopics().headStartNanos(now()) <= 0 && owner.canAffordHangUp());
     }
 
     protected final HangUp hungUp(HangUpEvidence.Attempt attempt) {
@@ -228,6 +228,9 @@ public abstract class Sender<T extends Transmission> implements Workload {
         Collection<HangUp> parked = parkedHangUps();
         retrySlots.countParked(parked.size() - parkedTopics);
         parkedTopics = parked.size();
+        if (retrySlots.parkedTopics() == 0) {
+            hangUps.acceptedTopics().clear();
+        }
         hangUpProblem = parked.stream()
                 .max(Comparator.comparingLong(HangUp::lastNanos))
                 .map(hangUp -> new DeliveryProblem(DeliveryProblem.Cause.POISON_SUSPECTED, hangUp.description()))
@@ -269,7 +272,6 @@ public abstract class Sender<T extends Transmission> implements Workload {
     @Override
     public final InFlight interrupted(RemoteException reason) {
         hangUps.closed(reason, now());
-        retrySlots.leave(this);
         reconfigured = false;
         outcomes.countRetries(
                 reason.reason() == Reason.TIMEOUT ? Reason.TIMEOUT : Reason.CONNECTION_LOST, inflightMessages());

@@ -55,7 +55,7 @@ class HangUpEvidenceTest {
 
     private @Nullable String retryAfter(int seconds, String sender) {
         now += seconds * SECOND;
-        return policy.retrySlots().nextRetry(sender, parked, now);
+        return policy.retrySlots().nextRetry(sender, () -> parked, true, now);
     }
 
     private void close(int ownPublishes, int lifetimeSeconds) {
@@ -92,7 +92,7 @@ class HangUpEvidenceTest {
             switch (random.nextInt(40)) {
                 case 0 -> {
                     policy.retryAccepted(
-                            new HangUp(0, 1, new HangUp.Evidence(now, 0, 0, 1), now, now, true, ""), 0, now);
+                            new HangUp(0, 1, new HangUp.Evidence(now, 0, 0, 1), now, now, Long.MAX_VALUE, true, ""), 0, now);
                     suspects.values().forEach(suspect -> suspect.unstable = true);
                 }
                 case 1, 2 -> {
@@ -203,6 +203,18 @@ class HangUpEvidenceTest {
 
         policy.retrySlots().leave("one");
         assertThat(retryAfter(5, "two")).isEqualTo("a");
+    }
+
+    @Test
+    void aSenderWithoutATokenKeepsItsPlaceForTwoSeconds() {
+        hangUp("a");
+        now += SECOND;
+        assertThat(policy.retrySlots().nextRetry("one", () -> parked, false, now))
+                .isNull();
+
+        assertThat(retryAfter(0, "two")).isNull();
+        assertThat(retryAfter(1, "two")).isNull();
+        assertThat(retryAfter(1, "two")).isEqualTo("a");
     }
 
     @Test

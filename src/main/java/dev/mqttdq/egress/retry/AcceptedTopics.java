@@ -1,0 +1,69 @@
+package dev.mqttdq.egress.retry;
+
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * The topics that the remote has accepted while other topics of the bridge are parked. If the remote closes the
+ * connection on many topics, one of those would end each connection before any healthy message is acknowledged.
+ * Accepted topics therefore get a <em>head start</em> on the next connection, during which all others wait.
+ *
+ * <p>Thread-safe; times are monotonic nanoseconds.
+ */
+public final class AcceptedTopics {
+
+    /** The connect budget needs this long to pay for the next close. */
+    private static final long HEAD_START_NANOS = Duration.ofSeconds(10).toNanos();
+
+    private static final int MAX_TOPICS = 10_000;
+
+    /** Hash codes bound the memory, and a collision costs only a close. The least recently accepted comes first. */
+    private final Set<Integer> hashes = new LinkedHashSet<>();
+
+    private boolean headStartRequested;
+    private volatile long headStartEndNanos;
+
+    AcceptedTopics(long now) {
+        headStartEndNanos = now;
+    }
+
+    public synchronized void add(String topic) {
+        remove(topic);
+        hashes.add(topic.hashCode());
+        if (hashes.size() > MAX_TOPICS) {
+            hashes.remove(hashes.iterator().next());
+        }
+    }
+
+    public synchronized void remove(String topic) {
+        hashes.remove(topic.hashCode());
+    }
+
+    public synchronized boolean contains(String topic) {
+        return hashes.contains(topic.hashCode());
+    }
+
+    /** Call it when no topic is parked: the next fault may affect the topics that were healthy in this one. */
+    public synchronized void clear() {
+        hashes.clear();
+        headStartRequested = false;
+    }
+
+    /** The head start begins with the next connection, unless no topic could use it. */
+    public synchronized void requestHeadStart() {
+        headStartRequested = !hashes.isEmpty();
+    }
+
+    public synchronized void connected(long now) {
+        if (headStartRequested) {
+            headStartRequested = false;
+            headStartEndNanos = now + HEAD_START_NANOS;
+        }
+    }
+
+    /** The rest of the head start; zero or less if there is none. */
+    public long headStartNanos(long now) {
+        return headStartEndNanos - now;
+    }
+}
