@@ -201,7 +201,8 @@ final class BridgeCounters {
                 new LossReport(
                         deadLetters == null ? 0 : deadLetters.count(),
                         deadLetters == null ? null : deadLetters.last(),
-                        losses.now(nanoTime.getAsLong())),
+                        losses.now(nanoTime.getAsLong()),
+                        deadLetters != null && deadLetters.isDropping(nanoTime.getAsLong())),
                 Outlook.UNKNOWN,
                 local,
                 problem,

@@ -83,7 +83,7 @@ final class BridgePartitions {
         return new DeadLetters(
                 context.engine().logs().exists(log),
                 maxBytes,
-                how -> context.partitions().begin(log, new PartitionId(bridge + "-dead", 0), how, new QueueCounters()));
+                (how, drops) -> context.partitions().begin(log, new PartitionId(bridge + "-dead", 0), how, drops));
     }
 
     private static PartitionSettings partitionSettings(BridgeSettings settings) {

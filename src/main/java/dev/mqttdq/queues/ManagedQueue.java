@@ -14,6 +14,7 @@ import dev.mqttdq.queues.registry.CommonQueueSettings;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.response.QueueStats;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.LimitDrops;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
@@ -252,11 +253,18 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                 session.notices());
     }
 
+    private @Nullable String loss(IngressState session) {
+        long now = context.nanoTime().getAsLong();
+        if (limitDrops.hasRecentLoss(definition.settings().deadLetterLimits(), now)) {
+            return QueueStats.DROPPING_AT_LIMITS;
+        }
+        DeadLetters letters = deadLetters();
+        return letters != null && letters.isDropping(now) ? QueueStats.DROPPING_DEAD_LETTERS : session.loss();
+    }
+
     /** Any message loss, and then the most serious other problem. */
     private @Nullable String problem(PartitionSnapshot stored, IngressState session, int silent) {
-        String dropping =
-                limitDrops.problem(definition.settings(), context.nanoTime().getAsLong());
-        String loss = dropping == null ? session.loss() : dropping;
+        String loss = loss(session);
         String other = mostSeriousProblem(stored, session, silent);
         if (loss == null || loss.equals(other)) {
             return other;

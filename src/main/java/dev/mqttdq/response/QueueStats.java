@@ -45,8 +45,15 @@ public record QueueStats(
         boolean localConnected,
         @Nullable String problem) {
 
-    /** The problem of a queue that only enforces its limits. It has an alert of its own, which is not critical. */
     public static final String DROPPING_AT_LIMITS =
             "messages are being lost: the queue has reached limits.max_message_count or limits.max_message_bytes,"
                     + " so its oldest messages are dropped";
+
+    public static final String DROPPING_DEAD_LETTERS =
+            "messages are being lost: the dead letters have reached dead_letter_bytes, so the oldest are dropped";
+
+    /** False for a queue that only enforces its limits. Its drops have an alert of their own, which is not critical. */
+    public boolean hasCriticalProblem() {
+        return problem != null && !problem.equals(DROPPING_AT_LIMITS) && !problem.equals(DROPPING_DEAD_LETTERS);
+    }
 }

@@ -116,7 +116,7 @@ public final class FakeQueues implements MessageQueues, QueueContents, AutoClose
     /** There are none. */
     @Override
     public DeadLetters deadLetters() {
-        return new DeadLetters(false, 0, how -> {
+        return new DeadLetters(false, 0, (how, drops) -> {
             throw new UnsupportedOperationException("nothing is given up");
         });
     }

@@ -218,7 +218,7 @@ public final class BridgeSnapshotBuilder {
                 new MessageCounts(counters[0], counters[1], counters[2], counters[3], dropByReason, retriedByReason),
                 buffers,
                 connectors,
-                new LossReport(deadLetters, lastDeadLetter, losing),
+                new LossReport(deadLetters, lastDeadLetter, losing, false),
                 new Outlook(since, fullAt, drainedAt, freeBytes),
                 local,
                 problem,

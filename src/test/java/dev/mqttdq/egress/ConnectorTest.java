@@ -320,7 +320,7 @@ class ConnectorTest {
                 new SendingContext(
                         new ConcurrentHashMap<>(),
                         (message, latency) -> {},
-                        new DeadLetters(false, 0, any -> new CompletableFuture<>()),
+                        new DeadLetters(false, 0, (any, drops) -> new CompletableFuture<>()),
                         null,
                         new RemoteLinks(),
                         new LongAdder(),

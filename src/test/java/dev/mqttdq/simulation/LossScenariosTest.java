@@ -69,14 +69,49 @@ class LossScenariosTest {
         assertThat(site.bridge("up").statusReason()).startsWith("All connector slots are disconnected");
     }
 
-    @Test
-    void aRejectedMessageIsNotBlamedOnASlowLink() {
+    private void rejectEveryMessage() {
         site.cloud.model.policies.add(new BrokerPolicy() {
             @Override
             public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
                 return Verdict.reject(135);
             }
         });
+    }
+
+    @Test
+    void deadLettersThatAreDroppedAtTheirLimitAreALoss() {
+        rejectEveryMessage();
+        site.start(UP + "bridges.up { max_publish_retries = 1, queue.dead_letter_bytes = 64KB }");
+        publish(2);
+        assertThat(site.bridge("up").statusReason()).startsWith("Some messages could not be delivered and are kept");
+
+        publish(10);
+
+        assertThat(site.bridge("up").statusReason())
+                .startsWith("Messages are being lost: the dead letters have reached queue.dead_letter_bytes");
+        site.run(ofMinutes(5));
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @Test
+    void aMessageQueueReportsDroppedDeadLetters() {
+        site.start("""
+                queues.declare.q {
+                  topic_filter = "a/#", is_lastvalue = false, limits.max_message_count = 2
+                  dead_letter_limits = true, dead_letter_bytes = 64KB
+                }
+                """);
+        publish(5);
+        assertThat(queueProblem()).isNull();
+
+        publish(10);
+
+        assertThat(queueProblem()).startsWith("messages are being lost").contains("dead_letter_bytes");
+    }
+
+    @Test
+    void aRejectedMessageIsNotBlamedOnASlowLink() {
+        rejectEveryMessage();
         site.start(UP);
 
         publish(1);

@@ -127,7 +127,7 @@ final class PublishingSite implements AutoCloseable {
                 new SendingContext(
                         new ConcurrentHashMap<>(),
                         (message, latency) -> {},
-                        new DeadLetters(false, 0, any -> new CompletableFuture<>()),
+                        new DeadLetters(false, 0, (any, drops) -> new CompletableFuture<>()),
                         null,
                         links,
                         new LongAdder(),

@@ -73,7 +73,7 @@ public final class RemoteSide implements AutoCloseable {
                         new DeadLetters(
                                 false,
                                 settings.queue().deadLetterBytes(),
-                                how -> CompletableFuture.completedFuture(deadLetters)),
+                                (how, drops) -> CompletableFuture.completedFuture(deadLetters)),
                         null,
                         links,
                         new LongAdder(),

@@ -285,7 +285,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
             QUEUE.series(
                     "mqtt_dq_queue_problem",
                     "1 while the queue reports a problem other than drops at its limits",
-                    queue -> flag(queue.problem() != null && !QueueStats.DROPPING_AT_LIMITS.equals(queue.problem()))));
+                    queue -> flag(queue.hasCriticalProblem())));
 
     /** Whether the value is monotonic for the life of the process. */
     public boolean isCounter() {

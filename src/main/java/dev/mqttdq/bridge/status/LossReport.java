@@ -13,19 +13,22 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param deadLetters Dead letters stored on disk
  * @param lastDeadLetter Topic and reason of the latest dead letter since startup; null if there is none
  * @param losing Rate and reason of message loss; null if there was none in the last five minutes
+ * @param droppingDeadLetters Whether dead letters were dropped at queue.dead_letter_bytes in the last five minutes
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record LossReport(
         long deadLetters,
         @Nullable String lastDeadLetter,
-        @Nullable Losing losing) {
+        @Nullable Losing losing,
+        boolean droppingDeadLetters) {
 
-    public static final LossReport NONE = new LossReport(0, null, null);
+    public static final LossReport NONE = new LossReport(0, null, null, false);
 
     LossReport plus(LossReport other) {
         return new LossReport(
                 deadLetters + other.deadLetters,
                 lastDeadLetter == null ? other.lastDeadLetter : lastDeadLetter,
-                either(losing, other.losing, Losing::plus));
+                either(losing, other.losing, Losing::plus),
+                droppingDeadLetters || other.droppingDeadLetters);
     }
 }

@@ -31,6 +31,12 @@ final class LossRules {
                     "Fix the cause that the log names, and raise queue.dead_letter_bytes",
                     null);
         }
+        if (report.droppingDeadLetters()) {
+            return new Loss(
+                    LOSING + "the dead letters have reached queue.dead_letter_bytes, so the oldest are dropped",
+                    "Raise queue.dead_letter_bytes",
+                    null);
+        }
         return bridge.sourceReport().warnings().stream()
                 .filter(SourceWarning::lost)
                 .findFirst()

@@ -2,6 +2,7 @@ package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.LimitDrops;
 import dev.mqttdq.store.QueueCounters;
 import java.time.Duration;
 import java.util.Comparator;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Losses {
 
-    static final Duration SHOWN = Duration.ofMinutes(5);
+    static final Duration SHOWN = LimitDrops.SHOWN;
 
     /** Drops that lose no message, or that a setting, a publisher or an operator asked for. */
     private static final Set<DropReason> INTENDED = EnumSet.of(

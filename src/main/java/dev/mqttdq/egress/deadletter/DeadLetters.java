@@ -3,8 +3,10 @@ package dev.mqttdq.egress.deadletter;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.store.AppendListener;
+import dev.mqttdq.store.LimitDrops;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessage;
@@ -15,7 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeadLetters {
 
-    private final Function<PartitionSettings, CompletableFuture<PartitionQueue>> opener;
+    private final BiFunction<PartitionSettings, QueueCounters, CompletableFuture<PartitionQueue>> opener;
+    private final QueueCounters counters = new QueueCounters();
+    private final LimitDrops drops = new LimitDrops(counters);
     private long maxBytes;
     private @Nullable CompletableFuture<PartitionQueue> queue;
     private volatile @Nullable String last;
@@ -37,7 +41,9 @@ public final class DeadLetters {
      * @param opener opens the partition asynchronously
      */
     public DeadLetters(
-            boolean stored, long maxBytes, Function<PartitionSettings, CompletableFuture<PartitionQueue>> opener) {
+            boolean stored,
+            long maxBytes,
+            BiFunction<PartitionSettings, QueueCounters, CompletableFuture<PartitionQueue>> opener) {
 
         this.maxBytes = maxBytes;
         this.opener = opener;
@@ -49,7 +55,7 @@ public final class DeadLetters {
     private CompletableFuture<PartitionQueue> open() {
         CompletableFuture<PartitionQueue> present = queue;
         if (present == null) {
-            present = opener.apply(settings());
+            present = opener.apply(settings(), counters);
             queue = present;
         }
         return present;
@@ -96,6 +102,11 @@ public final class DeadLetters {
                 }
             }
         });
+    }
+
+    /** Whether the oldest were recently dropped at the size limit. */
+    public boolean isDropping(long nowNanos) {
+        return drops.hasRecentLoss(false, nowNanos);
     }
 
     public long count() {

@@ -16,7 +16,8 @@ class DeadLetterShutdownTest {
         DeadLetter letter = new DeadLetter(QueueFixture.message("m"), DropReason.HUNG_UP, 1, "", 0);
         DeadLetters letters;
         try (QueueFixture partition = QueueFixture.open(directory)) {
-            letters = new DeadLetters(false, 1_000, settings -> CompletableFuture.completedFuture(partition.queue));
+            letters = new DeadLetters(
+                    false, 1_000, (settings, drops) -> CompletableFuture.completedFuture(partition.queue));
             CompletableFuture<Void> stored = new CompletableFuture<>();
             letters.keep(letter, () -> stored.complete(null));
             QueueFixture.await(stored);

@@ -1,0 +1,29 @@
+package dev.mqttdq.store;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** Detects that a partition drops messages at its {@link QueueLimits}, by comparing its counter. Thread-safe. */
+public final class LimitDrops {
+
+    /** How long the status shows any loss after it was noticed. */
+    public static final Duration SHOWN = Duration.ofMinutes(5);
+
+    private final QueueCounters counters;
+    private long seen;
+    private @Nullable Long noticedAtNanos;
+
+    public LimitDrops(QueueCounters counters) {
+        this.counters = counters;
+    }
+
+    /** @param kept whether the messages dropped since the last call became dead letters, and so are not lost */
+    public synchronized boolean hasRecentLoss(boolean kept, long nowNanos) {
+        long dropped = counters.drop(DropReason.LIMIT) - counters.inherited(DropReason.LIMIT);
+        if (dropped > seen && !kept) {
+            noticedAtNanos = nowNanos;
+        }
+        seen = dropped;
+        return noticedAtNanos != null && nowNanos - noticedAtNanos < SHOWN.toNanos();
+    }
+}
