@@ -1,11 +1,9 @@
 package dev.mqttdq.queues.registry;
 
-import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
-import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
 import dev.mqttdq.queues.registry.RegistryFile.Content;
 import dev.mqttdq.store.StorageException;
@@ -19,9 +17,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,14 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The definitions and IDs of all queues, whether created through the API or declared in the configuration. An API
  * change is durable when its method returns, or has no effect. A queue keeps its ID, and so its messages, for as long
- * as it exists, whichever source defines it.
- *
- * <p>A declared queue that is removed from the configuration stays as an API-created one, so that omitting a line
- * deletes no messages. A queue that another names in {@code renamed_from} continues under the new name. An API-created
- * queue that is declared later becomes a declared one. If the configuration has another filter or last-value flag than
- * the existing queue of that name, the queue stays unchanged, and {@link #problems} reports it.
- *
- * <p>A declared filter with {@link SitePlaceholders} follows the site when that is renamed or copied.
+ * as it exists, whichever source defines it. {@link DeclarationMerge} has the rules for declared queues.
  *
  * <p>Options set through the API override the configured ones until both are equal again.
  *
@@ -171,8 +159,8 @@ public final class QueueRegistry {
         return created;
     }
 
-    private static void require(boolean right, Kind otherwise, String why) {
-        if (!right) {
+    private static void require(boolean condition, Kind otherwise, String why) {
+        if (!condition) {
             throw new QueueRefusedException(otherwise, why);
         }
     }
@@ -210,7 +198,7 @@ public final class QueueRegistry {
         return renamed;
     }
 
-    private static QueueDefinition renamed(Map<String, QueueDefinition> queues, String name, String to) {
+    static QueueDefinition renamed(Map<String, QueueDefinition> queues, String name, String to) {
         QueueDefinition present = Objects.requireNonNull(queues.remove(name));
         QueueDefinition renamed = new QueueDefinition(present.settings().renamed(to), present.id(), present.declared());
         queues.put(to, renamed);
@@ -273,7 +261,7 @@ public final class QueueRegistry {
         }
     }
 
-    /** The same for filters that may name the site. */
+    /** Applies a configuration whose filters may name the site; see {@link Configuration#templates}. */
     public void configured(MessageQueuesSettings settings, Map<String, Object> written) {
         templates = written;
         configured(settings);
@@ -344,82 +332,15 @@ public final class QueueRegistry {
     }
 
     private Content withDeclared(MessageQueuesSettings settings) {
-        List<String> unfit = new ArrayList<>();
-        SortedMap<String, QueueDefinition> queues = new TreeMap<>(content.queues());
-        settings.declared().forEach((name, wanted) -> {
-            String former = wanted.renamedFrom();
-            if (former != null && queues.containsKey(former) && !queues.containsKey(name)) {
-                renamed(queues, former, name);
-            }
-        });
-        queues.replaceAll(
-                (name, queue) -> queue.declared() && !settings.declared().containsKey(name) ? released(queue) : queue);
-        settings.declared().forEach((name, wanted) -> {
-            QueueDefinition present = queues.get(name);
-            queues.put(
-                    name,
-                    present == null
-                            ? new QueueDefinition(wanted, ids.get(), true)
-                            : new QueueDefinition(
-                                    fitting(
-                                            settings.untyped().contains(name)
-                                                    ? wanted.withTypeOf(present.settings())
-                                                    : wanted,
-                                            present.settings(),
-                                            unfit),
-                                    present.id(),
-                                    true));
-        });
-        unfit.forEach(conflict -> log.error("{}", conflict));
-        conflicts = unfit;
+        DeclarationMerge merge = new DeclarationMerge(settings, templates, ids);
+        SortedMap<String, QueueDefinition> queues = merge.applyTo(content.queues());
+        conflicts = merge.conflicts();
+        conflicts.forEach(conflict -> log.error("{}", conflict));
         Options own = settings.options().equals(content.options()) ? null : content.options();
         if (own != null) {
             log.warn("Queue options set through the API override the configuration: {}", own);
         }
         return new Content(queues, own);
-    }
-
-    private static QueueDefinition released(QueueDefinition queue) {
-        log.warn(
-                "Queue {}: no longer declared in the configuration; it keeps storing {} until you delete it through the API",
-                queue.name(),
-                queue.settings().topicFilter().value());
-        return new QueueDefinition(queue.settings(), queue.id(), false);
-    }
-
-    /** The wanted settings, or the current ones if the existing queue cannot be changed to them. */
-    private MessageQueueSettings fitting(
-            MessageQueueSettings wanted, MessageQueueSettings own, List<String> conflicts) {
-        if (own.topicFilter().equals(wanted.topicFilter()) && own.lastValue() == wanted.lastValue()) {
-            return wanted;
-        }
-        if (own.lastValue() == wanted.lastValue()
-                && templates.get(SettingsTree.item("queues.declare", wanted.name()) + ".topic_filter")
-                        instanceof String template
-                && isOfAnySite(own.topicFilter().value(), template)) {
-            log.info(
-                    "Queue {}: its topic filter follows the site from {} to {}",
-                    wanted.name(),
-                    own.topicFilter().value(),
-                    wanted.topicFilter().value());
-            return wanted;
-        }
-        conflicts.add("Queue %s is declared with topic_filter %s and is_lastvalue %s but exists with %s and %s, which"
-                        .formatted(
-                                wanted.name(),
-                                wanted.topicFilter().value(),
-                                wanted.lastValue(),
-                                own.topicFilter().value(),
-                                own.lastValue())
-                + " cannot be changed: remove the declaration, delete the queue, and declare it again");
-        return own;
-    }
-
-    /** The former name is not required, because a copy of a copy no longer knows it. */
-    private static boolean isOfAnySite(String filter, String template) {
-        String[] literals = template.replace(SitePlaceholders.SITE_ID, SitePlaceholders.NODE)
-                .split(Pattern.quote(SitePlaceholders.NODE), -1);
-        return filter.matches(Stream.of(literals).map(Pattern::quote).collect(Collectors.joining("[^+#]+")));
     }
 
     /** Stores the unsaved changes; returns false if that fails again. */

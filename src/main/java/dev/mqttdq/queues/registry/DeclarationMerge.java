@@ -1,0 +1,114 @@
+package dev.mqttdq.queues.registry;
+
+import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.value.SitePlaceholders;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Merges the queues that one configuration declares into the existing ones. Used once, by one thread.
+ *
+ * <p>A declared queue that is removed from the configuration stays as an API-created one, so that omitting a line
+ * deletes no messages. A queue that another names in {@code renamed_from} continues under the new name. An API-created
+ * queue that is declared later becomes a declared one. If the configuration has another filter or last-value flag than
+ * the existing queue of that name, the queue stays unchanged, and {@link #conflicts} reports it.
+ *
+ * <p>A declared filter with {@link SitePlaceholders} follows the site when that is renamed or copied.
+ */
+final class DeclarationMerge {
+
+    private static final Logger log = LoggerFactory.getLogger(QueueRegistry.class);
+
+    private final MessageQueuesSettings settings;
+    private final Map<String, Object> templates;
+    private final Supplier<String> ids;
+    private final List<String> conflicts = new ArrayList<>();
+
+    /** @param templates see {@link Configuration#templates} */
+    DeclarationMerge(MessageQueuesSettings settings, Map<String, Object> templates, Supplier<String> ids) {
+        this.settings = settings;
+        this.templates = templates;
+        this.ids = ids;
+    }
+
+    /** Describes each declaration that {@link #applyTo} could not apply. */
+    List<String> conflicts() {
+        return conflicts;
+    }
+
+    SortedMap<String, QueueDefinition> applyTo(SortedMap<String, QueueDefinition> existing) {
+        SortedMap<String, QueueDefinition> queues = new TreeMap<>(existing);
+        settings.declared().forEach((name, wanted) -> {
+            String former = wanted.renamedFrom();
+            if (former != null && queues.containsKey(former) && !queues.containsKey(name)) {
+                QueueRegistry.renamed(queues, former, name);
+            }
+        });
+        queues.replaceAll((name, queue) ->
+                queue.declared() && !settings.declared().containsKey(name) ? undeclared(queue) : queue);
+        settings.declared().forEach((name, wanted) -> {
+            QueueDefinition present = queues.get(name);
+            if (present == null) {
+                queues.put(name, new QueueDefinition(wanted, ids.get(), true));
+            } else {
+                MessageQueueSettings typed =
+                        settings.untyped().contains(name) ? wanted.withTypeOf(present.settings()) : wanted;
+                queues.put(name, new QueueDefinition(applicable(typed, present.settings()), present.id(), true));
+            }
+        });
+        return queues;
+    }
+
+    private static QueueDefinition undeclared(QueueDefinition queue) {
+        log.warn(
+                "Queue {}: no longer declared in the configuration; it keeps storing {} until you delete it through the API",
+                queue.name(),
+                queue.settings().topicFilter().value());
+        return new QueueDefinition(queue.settings(), queue.id(), false);
+    }
+
+    /** The wanted settings, or the current ones if the existing queue cannot be changed to them. */
+    private MessageQueueSettings applicable(MessageQueueSettings wanted, MessageQueueSettings current) {
+        if (current.topicFilter().equals(wanted.topicFilter()) && current.lastValue() == wanted.lastValue()) {
+            return wanted;
+        }
+        if (current.lastValue() == wanted.lastValue()
+                && templates.get(SettingsTree.item("queues.declare", wanted.name()) + ".topic_filter")
+                        instanceof String template
+                && isOfAnySite(current.topicFilter().value(), template)) {
+            log.info(
+                    "Queue {}: its topic filter follows the site from {} to {}",
+                    wanted.name(),
+                    current.topicFilter().value(),
+                    wanted.topicFilter().value());
+            return wanted;
+        }
+        conflicts.add("Queue %s is declared with topic_filter %s and is_lastvalue %s but exists with %s and %s, which"
+                        .formatted(
+                                wanted.name(),
+                                wanted.topicFilter().value(),
+                                wanted.lastValue(),
+                                current.topicFilter().value(),
+                                current.lastValue())
+                + " cannot be changed: remove the declaration, delete the queue, and declare it again");
+        return current;
+    }
+
+    /** Any site name matches, because a site that was copied twice no longer knows its original name. */
+    private static boolean isOfAnySite(String filter, String template) {
+        String[] literals = template.replace(SitePlaceholders.SITE_ID, SitePlaceholders.NODE)
+                .split(Pattern.quote(SitePlaceholders.NODE), -1);
+        return filter.matches(Stream.of(literals).map(Pattern::quote).collect(Collectors.joining("[^+#]+")));
+    }
+}
