@@ -119,13 +119,7 @@ class MessageClockTest {
 
     @Test
     void readsVersion2() throws IOException {
-        Files.writeString(directory.resolve("clock.properties"), """
-                #version=2
-                corrections=1799990000000/-5000
-                implausible=1799990000000
-                offset=-5000
-                reached=1799990001000
-                """);
+        Files.copy(Path.of("src/test/upgrade/clock-2.properties"), directory.resolve("clock.properties"));
 
         MessageClock clock = start();
 
