@@ -9,10 +9,10 @@ import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.engine.LogStore;
 import dev.mqttdq.store.engine.PartitionLog;
 import dev.mqttdq.store.kafka.client.Topics;
-import dev.mqttdq.store.kafka.log.Entry;
 import dev.mqttdq.store.kafka.log.EntryLog;
 import dev.mqttdq.store.kafka.log.ExtentCache;
 import dev.mqttdq.store.kafka.log.KafkaLog;
+import dev.mqttdq.store.kafka.log.LogEntry;
 import dev.mqttdq.store.kafka.log.Readers;
 import dev.mqttdq.store.kafka.ownership.SlotWriter;
 import dev.mqttdq.store.kafka.ownership.UnitTable.Generation;
@@ -217,18 +217,18 @@ final class KafkaLogStore implements LogStore {
         }
 
         @Override
-        public CompletableFuture<Entry> write(Entry.Type type, byte[] body) {
-            return writer.write(Entry.split(partition, type, body))
-                    .thenApply(range -> new Entry(type, body, range.from(), range.to()));
+        public CompletableFuture<LogEntry> write(LogEntry.Type type, byte[] body) {
+            return writer.write(LogEntry.split(partition, type, body))
+                    .thenApply(range -> new LogEntry(type, body, range.from(), range.to()));
         }
 
         @Override
-        public void read(long from, long to, Consumer<Entry> reader) {
+        public void read(long from, long to, Consumer<LogEntry> reader) {
             read(from, to, 0, reader);
         }
 
         @Override
-        public void read(long from, long to, long expectedBytes, Consumer<Entry> reader) {
+        public void read(long from, long to, long expectedBytes, Consumer<LogEntry> reader) {
             readers.read(partition, from, to, expectedBytes, reader);
         }
 

@@ -15,7 +15,7 @@ import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.kafka.catalog.CatalogView;
 import dev.mqttdq.store.kafka.client.KafkaErrors;
-import dev.mqttdq.store.kafka.log.Entry;
+import dev.mqttdq.store.kafka.log.LogEntry;
 import dev.mqttdq.store.kafka.ownership.UnitTable;
 import dev.mqttdq.testkit.KafkaCluster;
 import java.time.Duration;
@@ -136,7 +136,7 @@ class KafkaEngineIT {
             KafkaErrors.await(dead.send(
                     name.equals("catalog")
                             ? new CatalogView(engine.topics.catalog).record(UnitTable.KEY, null, true)
-                            : Entry.split(partition, Entry.Type.GROUP, new byte[9])
+                            : LogEntry.split(partition, LogEntry.Type.GROUP, new byte[9])
                                     .get(0)));
             dead.close(Duration.ZERO);
         }

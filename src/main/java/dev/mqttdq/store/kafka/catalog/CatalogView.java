@@ -1,7 +1,7 @@
 package dev.mqttdq.store.kafka.catalog;
 
 import dev.mqttdq.store.StorageException;
-import dev.mqttdq.store.kafka.log.Entry;
+import dev.mqttdq.store.kafka.log.LogEntry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -56,7 +56,7 @@ public final class CatalogView {
 
     private static byte[] encode(String key, byte[] document, boolean durable) {
         ByteArrayOutputStream value = new ByteArrayOutputStream();
-        value.write(Entry.FORMAT);
+        value.write(LogEntry.FORMAT);
         value.write(durable ? 1 : 0);
         try (OutputStream deflating = new DeflaterOutputStream(value)) {
             deflating.write(document);
@@ -99,8 +99,8 @@ public final class CatalogView {
             return Optional.empty();
         }
         byte[] value = stored.value();
-        if (value.length > 0 && value[0] > Entry.FORMAT) {
-            throw StorageException.newer(locate(key) + " (format " + value[0] + ")", Entry.FORMAT);
+        if (value.length > 0 && value[0] > LogEntry.FORMAT) {
+            throw StorageException.newer(locate(key) + " (format " + value[0] + ")", LogEntry.FORMAT);
         }
         try (InputStream inflating =
                 new InflaterInputStream(new ByteArrayInputStream(value, HEADER_BYTES, value.length))) {

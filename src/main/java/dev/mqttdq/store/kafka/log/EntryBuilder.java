@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Collects records, in order of their offsets, into the body of an {@link Entry}. Used once. */
+/** Collects records, in order of their offsets, into the body of an {@link LogEntry}. Used once. */
 final class EntryBuilder {
     private final List<Block> finished = new ArrayList<>();
     private BlockBuilder current = new BlockBuilder(0, 0);

@@ -10,13 +10,13 @@ public interface EntryLog {
      * Commits an entry. Writes complete in order, on any thread. A failed one may be stored, so all later ones fail
      * too.
      */
-    CompletableFuture<Entry> write(Entry.Type type, byte[] body);
+    CompletableFuture<LogEntry> write(LogEntry.Type type, byte[] body);
 
     /** Reads the committed entries of {@code [from, to)} that still exist. Blocks. */
-    void read(long from, long to, Consumer<Entry> reader);
+    void read(long from, long to, Consumer<LogEntry> reader);
 
     /** The same for a range of about this many bytes, which avoids transferring the records after it. */
-    default void read(long from, long to, long expectedBytes, Consumer<Entry> reader) {
+    default void read(long from, long to, long expectedBytes, Consumer<LogEntry> reader) {
         read(from, to, reader);
     }
 

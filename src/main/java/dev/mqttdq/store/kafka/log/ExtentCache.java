@@ -48,6 +48,8 @@ public final class ExtentCache {
 
     synchronized void remove(Extent extent) {
         Cached removed = extents.remove(extent);
-        bytes -= removed == null ? 0 : removed.bytes;
+        if (removed != null) {
+            bytes -= removed.bytes;
+        }
     }
 }

@@ -55,7 +55,8 @@ public final class KafkaLog implements PartitionLog {
     private @Nullable StorageException failure;
     private volatile @Nullable String trimProblem;
 
-    private record Write(CompletableFuture<Entry> committed, Consumer<Entry> apply, CompletableFuture<Void> applied) {}
+    private record Write(
+            CompletableFuture<LogEntry> committed, Consumer<LogEntry> apply, CompletableFuture<Void> applied) {}
 
     public KafkaLog(EntryLog entries, ExtentCache cache, Executor owner) {
         this.entries = entries;
@@ -123,14 +124,14 @@ public final class KafkaLog implements PartitionLog {
         for (int i = 0; i < sizes.length; i++) {
             sizes[i] = blocks.next(index.endOffset() + i, batch.get(i).bound()).add(batch.get(i));
         }
-        return write(Entry.Type.GROUP, blocks.encode(), entry -> {
+        return write(LogEntry.Type.GROUP, blocks.encode(), entry -> {
                     List<Block> written = EntryBuilder.decode(entry.body());
                     cache.add(index.append(entry, written), written);
                 })
                 .thenApply(done -> sizes);
     }
 
-    private CompletableFuture<Void> write(Entry.Type type, byte[] body, Consumer<Entry> apply) {
+    private CompletableFuture<Void> write(LogEntry.Type type, byte[] body, Consumer<LogEntry> apply) {
         if (failure != null) {
             return CompletableFuture.failedFuture(failure);
         }
@@ -151,7 +152,7 @@ public final class KafkaLog implements PartitionLog {
                 if (failure != null) {
                     throw failure;
                 }
-                Entry entry = write.committed().join();
+                LogEntry entry = write.committed().join();
                 if (entry.from() < index.appliedTo()) {
                     throw new StorageException(
                             StorageException.Kind.CORRUPT,
@@ -199,7 +200,7 @@ public final class KafkaLog implements PartitionLog {
     private @Nullable Block fetch(Extent extent, long offset) {
         List<Block> blocks = new ArrayList<>();
         entries.read(extent.from, extent.to, index.storedBytes(extent), entry -> {
-            if (entry.type() == (extent.moved ? Entry.Type.MOVED : Entry.Type.GROUP)) {
+            if (entry.type() == (extent.moved ? LogEntry.Type.MOVED : LogEntry.Type.GROUP)) {
                 blocks.addAll(EntryBuilder.decode(entry.body()));
             }
         });
@@ -239,7 +240,7 @@ public final class KafkaLog implements PartitionLog {
         byte[] settled = settlements.toByteArray();
         settlements = new ByteArrayOutputStream();
         if (!isCheckpointUrgent() && !(index.neededBytes() == 0 && storedBytes() > IDLE_BYTES)) {
-            return write(Entry.Type.SETTLED, settled, entry -> {});
+            return write(LogEntry.Type.SETTLED, settled, entry -> {});
         }
         byte[] state = index.encode();
         long neededFrom = index.neededFrom();
@@ -248,7 +249,7 @@ public final class KafkaLog implements PartitionLog {
         checkpointBytes = state.length;
         bytesSinceCheckpoint = 0;
         entriesSinceCheckpoint = 0;
-        return write(Entry.Type.CHECKPOINT, state, entry -> trim(neededFrom, neededPosition));
+        return write(LogEntry.Type.CHECKPOINT, state, entry -> trim(neededFrom, neededPosition));
     }
 
     private void trim(long before, long position) {
@@ -305,7 +306,7 @@ public final class KafkaLog implements PartitionLog {
 
     private void writeTags(Tagger current) {
         List<Extent> extents = index.nextUntagged();
-        write(Entry.Type.TAGS, StoredTags.encode(extents, current), entry -> {
+        write(LogEntry.Type.TAGS, StoredTags.encode(extents, current), entry -> {
             if (current.equals(tagger)) {
                 index.tagged(extents, entry);
             }
@@ -321,7 +322,7 @@ public final class KafkaLog implements PartitionLog {
                 old.get(old.size() - 1).end,
                 record -> blocks.next(record.offset(), record.size()).add(record));
 
-        write(Entry.Type.MOVED, blocks.encode(), entry -> {
+        write(LogEntry.Type.MOVED, blocks.encode(), entry -> {
             index.finishMove(old, entry);
             old.forEach(cache::remove);
             maintaining = false;

@@ -76,13 +76,13 @@ final class LogIndex {
     }
 
     /** Called for every entry, after applying its content. */
-    void advance(Entry entry) {
+    void advance(LogEntry entry) {
         appliedTo = entry.to();
         position += entry.storedBytes();
     }
 
     /** Returns the extent that holds the new blocks. */
-    Extent append(Entry entry, List<Block> blocks) {
+    Extent append(LogEntry entry, List<Block> blocks) {
         Extent extent = growing;
         if (extent == null || extent.messages == 0 || position - extent.position >= Extent.TARGET_BYTES) {
             extent = new Extent(endOffset, entry.from(), position, false);
@@ -188,7 +188,7 @@ final class LogIndex {
     }
 
     /** Replaces extents by their copy. Some of their messages may have been settled during the write. */
-    void finishMove(List<Extent> old, Entry copy) {
+    void finishMove(List<Extent> old, LogEntry copy) {
         Extent merged = new Extent(old.get(0).first, copy.from(), position, true);
         merged.to = copy.to();
         for (Extent extent : old) {
@@ -233,7 +233,7 @@ final class LogIndex {
                 .toList();
     }
 
-    void tagged(List<Extent> extents, Entry tags) {
+    void tagged(List<Extent> extents, LogEntry tags) {
         for (Extent extent : extents) {
             extent.tagsFrom = tags.from();
             extent.tagsTo = tags.to();

@@ -26,9 +26,9 @@ final class LogRecovery {
     int replayedEntries;
 
     LogRecovery(EntryLog entries) {
-        Entry claim = StoreFutures.await(entries.write(Entry.Type.CLAIM, new byte[0]));
+        LogEntry claim = StoreFutures.await(entries.write(LogEntry.Type.CLAIM, new byte[0]));
         long start = claim.from() == 0 ? 0 : entries.startOffset();
-        Entry checkpoint = lastCheckpoint(entries, start, claim.from());
+        LogEntry checkpoint = lastCheckpoint(entries, start, claim.from());
         index = checkpoint == null ? new LogIndex(new SettledOffsets(0)) : LogIndex.decode(checkpoint.body());
         truncated = index.appliedTo() < start;
         entries.read(Math.max(start, index.appliedTo()), claim.from(), this::replay);
@@ -36,7 +36,7 @@ final class LogRecovery {
     }
 
     /** Kafka reads only forwards, so the search steps back from the end. */
-    private static @Nullable Entry lastCheckpoint(EntryLog entries, long start, long end) {
+    private static @Nullable LogEntry lastCheckpoint(EntryLog entries, long start, long end) {
         long from = end;
         long width = FIRST_STEP;
         for (Step step = new Step(end); from > start; step = new Step(step.firstEntry)) {
@@ -51,31 +51,31 @@ final class LogRecovery {
     }
 
     /** One read of the search. */
-    private static final class Step implements Consumer<Entry> {
+    private static final class Step implements Consumer<LogEntry> {
         /** The next step reads up to here, because this one may have begun within an entry. */
         long firstEntry;
 
         long bytes;
 
         @Nullable
-        Entry checkpoint;
+        LogEntry checkpoint;
 
         Step(long end) {
             firstEntry = end;
         }
 
         @Override
-        public void accept(Entry entry) {
+        public void accept(LogEntry entry) {
             firstEntry = Math.min(firstEntry, entry.from());
             bytes += entry.storedBytes();
-            if (entry.type() == Entry.Type.CHECKPOINT) {
+            if (entry.type() == LogEntry.Type.CHECKPOINT) {
                 checkpoint = entry;
             }
         }
     }
 
-    private void replay(Entry entry) {
-        if (entry.type() == Entry.Type.GROUP) {
+    private void replay(LogEntry entry) {
+        if (entry.type() == LogEntry.Type.GROUP) {
             List<Block> blocks = EntryBuilder.decode(entry.body());
             long first = blocks.get(0).firstOffset();
             if (first < index.endOffset()) {
@@ -86,7 +86,7 @@ final class LogRecovery {
             }
             lost += index.skipTo(first);
             index.append(entry, blocks);
-        } else if (entry.type() == Entry.Type.SETTLED) {
+        } else if (entry.type() == LogEntry.Type.SETTLED) {
             for (ByteBuffer rest = ByteBuffer.wrap(entry.body()); rest.hasRemaining(); ) {
                 index.settle(rest.getLong(), rest.getInt());
             }

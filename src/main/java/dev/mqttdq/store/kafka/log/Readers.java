@@ -45,7 +45,7 @@ public final class Readers implements AutoCloseable {
     }
 
     /** @param expectedBytes 0 if it is unknown */
-    public void read(TopicPartition partition, long from, long to, long expectedBytes, Consumer<Entry> receiver) {
+    public void read(TopicPartition partition, long from, long to, long expectedBytes, Consumer<LogEntry> receiver) {
         if (from >= to) {
             return;
         }
@@ -81,14 +81,14 @@ public final class Readers implements AutoCloseable {
             TopicPartition partition,
             long from,
             long to,
-            Consumer<Entry> receiver) {
+            Consumer<LogEntry> receiver) {
         consumer.assign(List.of(partition));
         consumer.seek(partition, from);
-        Entry.Assembler assembler = new Entry.Assembler();
+        LogEntry.Assembler assembler = new LogEntry.Assembler();
         int emptyPolls = 0;
         for (long position = from; position < to; ) {
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(TIMEOUT)) {
-                Entry entry = record.offset() >= from && record.offset() < to ? assembler.add(record) : null;
+                LogEntry entry = record.offset() >= from && record.offset() < to ? assembler.add(record) : null;
                 if (entry != null) {
                     receiver.accept(entry);
                 }

@@ -5,7 +5,7 @@ import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.kafka.client.KafkaClients;
 import dev.mqttdq.store.kafka.client.KafkaErrors;
 import dev.mqttdq.store.kafka.client.LoopThread;
-import dev.mqttdq.store.kafka.log.Entry;
+import dev.mqttdq.store.kafka.log.LogEntry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -161,7 +161,7 @@ public final class SlotWriter implements Lease {
     /** Writes a record, because an empty transaction succeeds on a fenced producer. */
     @Override
     public CompletableFuture<Range> confirm() {
-        return write(List.of(new ProducerRecord<>(context.slotsTopic(), slot, null, new byte[] {Entry.FORMAT})))
+        return write(List.of(new ProducerRecord<>(context.slotsTopic(), slot, null, new byte[] {LogEntry.FORMAT})))
                 .thenApply(range -> {
                     // The transaction marker follows.
                     heartbeatsEnd = range.to() + 1;

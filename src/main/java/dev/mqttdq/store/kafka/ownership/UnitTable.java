@@ -2,7 +2,7 @@ package dev.mqttdq.store.kafka.ownership;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.store.catalog.VersionedJson;
-import dev.mqttdq.store.kafka.log.Entry;
+import dev.mqttdq.store.kafka.log.LogEntry;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -87,9 +87,9 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
 
     static UnitTable decode(Optional<byte[]> document) {
         if (document.isEmpty()) {
-            return new UnitTable(Entry.FORMAT, new TreeMap<>(), new TreeSet<>());
+            return new UnitTable(LogEntry.FORMAT, new TreeMap<>(), new TreeSet<>());
         }
-        JsonNode tree = VersionedJson.read(document.get(), "the Kafka catalog", Entry.FORMAT);
+        JsonNode tree = VersionedJson.read(document.get(), "the Kafka catalog", LogEntry.FORMAT);
         return JsonMapper.shared().treeToValue(tree, UnitTable.class);
     }
 

@@ -45,13 +45,13 @@ public final class MemoryPartition implements EntryLog {
     }
 
     @Override
-    public CompletableFuture<Entry> write(Entry.Type type, byte[] body) {
+    public CompletableFuture<LogEntry> write(LogEntry.Type type, byte[] body) {
         long from = end;
-        for (ProducerRecord<byte[], byte[]> piece : Entry.split(PARTITION, type, body)) {
+        for (ProducerRecord<byte[], byte[]> piece : LogEntry.split(PARTITION, type, body)) {
             add(piece.key(), piece.value());
         }
-        Entry entry = new Entry(type, body, from, end++);
-        return CompletableFuture.supplyAsync(() -> entry, type == Entry.Type.CLAIM ? Runnable::run : results);
+        LogEntry entry = new LogEntry(type, body, from, end++);
+        return CompletableFuture.supplyAsync(() -> entry, type == LogEntry.Type.CLAIM ? Runnable::run : results);
     }
 
     void add(byte[] key, byte[] value) {
@@ -60,8 +60,8 @@ public final class MemoryPartition implements EntryLog {
     }
 
     @Override
-    public void read(long from, long to, Consumer<Entry> reader) {
-        Entry.Assembler assembler = new Entry.Assembler();
+    public void read(long from, long to, Consumer<LogEntry> reader) {
+        LogEntry.Assembler assembler = new LogEntry.Assembler();
         for (ConsumerRecord<byte[], byte[]> record : records.subMap(from, to).values()) {
             bytesRead += record.value().length;
             Optional.ofNullable(assembler.add(record)).ifPresent(reader);

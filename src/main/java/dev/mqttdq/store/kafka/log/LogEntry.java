@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param from the Kafka offset of the first piece
  * @param to the Kafka offset after the last piece
  */
-public record Entry(Type type, byte[] body, long from, long to) {
+public record LogEntry(Type type, byte[] body, long from, long to) {
     /** The Kafka format, for all topics. */
     public static final byte FORMAT = 1;
 
@@ -75,7 +75,7 @@ public record Entry(Type type, byte[] body, long from, long to) {
 
         /** Returns the entry that this record completes, if any. */
         @Nullable
-        Entry add(ConsumerRecord<byte[], byte[]> record) {
+        LogEntry add(ConsumerRecord<byte[], byte[]> record) {
             byte[] key = record.key();
             if (key == null || key.length != 3 || (key[2] & ~(FIRST | LAST)) != 0 || record.value() == null) {
                 return null;
@@ -101,7 +101,7 @@ public record Entry(Type type, byte[] body, long from, long to) {
                 pieces.forEach(ByteBuffer.wrap(body)::put);
             }
             pieces.clear();
-            return new Entry(type, body, from, record.offset() + 1);
+            return new LogEntry(type, body, from, record.offset() + 1);
         }
     }
 }
