@@ -11,27 +11,10 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.egress.ConnectorSnapshot;
-import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.Labelled;
-import dev.mqttdq.message.MessageProperties;
-import dev.mqttdq.message.Printable;
-import dev.mqttdq.message.Qos;
-import dev.mqttdq.mqtt.ClientIdHash;
-import dev.mqttdq.mqtt.ConnectionListener;
-import dev.mqttdq.mqtt.ConnectionOptions;
-import dev.mqttdq.mqtt.ConnectionSettings;
-import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.client.ClientRuntime;
-import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
-import dev.mqttdq.mqtt.client.RenewedFiles;
-import dev.mqttdq.mqtt.client.SupervisedConnection;
-import dev.mqttdq.mqtt.packet.Connack;
-import dev.mqttdq.mqtt.packet.OutboundPublish;
-import dev.mqttdq.mqtt.packet.RemoteException;
-import dev.mqttdq.mqtt.packet.RemoteException.Reason;
-import dev.mqttdq.mqtt.packet.Will;
 import dev.mqttdq.startup.DataPath;
 import dev.mqttdq.startup.Phases;
 import java.nio.charset.StandardCharsets;
@@ -42,7 +25,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -66,7 +48,6 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
     private static final Logger log = LoggerFactory.getLogger(StatusMessages.class);
     private static final JsonMapper JSON = JsonMapper.shared();
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration ACK_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
     private final MqttDqProperties properties;
@@ -130,11 +111,11 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
     public List<String> warnings() {
         return Stream.ofNullable(sender)
                 .flatMap(active -> active.recipients.stream())
-                .flatMap(Recipient::warnings)
+                .flatMap(StatusRecipient::warnings)
                 .toList();
     }
 
-    private static Map<String, BrokerSettings> brokers(Configuration configuration) {
+    static Map<String, BrokerSettings> brokers(Configuration configuration) {
         Map<String, BrokerSettings> brokers = new LinkedHashMap<>();
         configuration
                 .notifying()
@@ -145,11 +126,11 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         return brokers;
     }
 
-    /** What a connection publishes. */
-    private enum Channel implements Labelled {
+    /** The kind of message that a connection publishes. */
+    enum Channel implements Labelled {
         /** The JSON report. */
         STATUS,
-        /** Only whether the instance is connected. */
+        /** A short payload that reports only whether the instance is connected. */
         STATE;
 
         /** Null if it is not configured. */
@@ -167,7 +148,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
 
         private final Configuration configuration;
         private final EventLoop loop = new EventLoop("status-message", nanoTime);
-        private final List<Recipient> recipients;
+        private final List<StatusRecipient> recipients;
         private List<String> lastStates = List.of();
         private @Nullable String lastProblem;
         private long publishedAt;
@@ -178,11 +159,18 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
             recipients = brokers(configuration).entrySet().stream()
                     .flatMap(broker -> Stream.of(Channel.values())
                             .filter(channel -> channel.topic(configuration) != null)
-                            .map(channel -> new Recipient(this, channel, broker.getKey(), broker.getValue())))
+                            .map(channel -> new StatusRecipient(
+                                    configuration,
+                                    channel,
+                                    broker.getKey(),
+                                    broker.getValue(),
+                                    new ClientRuntime(loop, network, clock),
+                                    () -> current(channel),
+                                    offline(channel))))
                     .toList();
             if (!recipients.isEmpty()) {
                 loop.execute(() -> {
-                    recipients.forEach(Recipient::start);
+                    recipients.forEach(StatusRecipient::start);
                     poll();
                 });
             }
@@ -226,6 +214,10 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
                                             && bridge.connectors().stream().anyMatch(ConnectorSnapshot::connected)));
         }
 
+        private byte[] current(Channel channel) {
+            return channel == Channel.STATUS ? online(bridges.bridges()) : state(uplinkConnected);
+        }
+
         private byte[] online(List<BridgeSnapshot> now) {
             Map<String, Object> message = message("online");
             String version = StatusMessages.class.getPackage().getImplementationVersion();
@@ -264,7 +256,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
                     if (!finished.await(STOP_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
                         log.warn("The last status message was not acknowledged within {} s", STOP_TIMEOUT.toSeconds());
                     }
-                    loop.executeAndWait(() -> recipients.forEach(Recipient::stop), STOP_TIMEOUT);
+                    loop.executeAndWait(() -> recipients.forEach(StatusRecipient::stop), STOP_TIMEOUT);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -286,196 +278,5 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         fields.put("drop", bridge.counts().drop());
         fields.put("dead_letters", bridge.losses().deadLetters());
         return fields;
-    }
-
-    /** One broker that receives status messages while it is connected. */
-    private final class Recipient implements ConnectionListener<PublishingConnection> {
-
-        private final Sender sender;
-        private final Channel channel;
-        private final String name;
-        private final BrokerSettings broker;
-        private final ClientRuntime runtime;
-        private final SupervisedConnection session;
-        private final String topic;
-        private final boolean retained;
-
-        /** The topic on which each report is retained a second time; null if there is none. */
-        private final @Nullable String reportTopic;
-
-        private @Nullable PublishingConnection connection;
-        /** The time since which an acknowledgement is outstanding; null if none is. */
-        private @Nullable Long awaitingSince;
-
-        private final @Nullable Will will;
-        /** Whether the offline status was sent and is not acknowledged, so that the will has to stand in for it. */
-        private boolean needsWill;
-
-        private boolean ending;
-
-        /** A warning for each topic whose last message was rejected. Any thread may read it. */
-        private final Map<String, String> denials = new ConcurrentSkipListMap<>();
-
-        Recipient(Sender sender, Channel channel, String name, BrokerSettings broker) {
-            this.sender = sender;
-            this.channel = channel;
-            this.name = name;
-            this.broker = broker;
-            runtime = new ClientRuntime(sender.loop, network, clock);
-            String node = sender.configuration.nodeName();
-            topic = Objects.requireNonNull(channel.topic(sender.configuration));
-            Profile.Limits limits = broker.limits();
-            retained = (limits == null || limits.retained())
-                    && (broker.profile() == null || broker.profile().allowsRetain(topic, 0));
-            reportTopic = retained
-                            && channel == Channel.STATUS
-                            && sender.configuration.notifying().keepReport()
-                    ? topic + NotifySettings.REPORT_SUFFIX
-                    : null;
-            will = limits == null || limits.wills() ? new Will(topic, sender.offline(channel)) : null;
-            ConnectionListener<PublishingConnection> listener = this;
-            session = SupervisedConnection.publishing(
-                    new ConnectionLog(channel.label() + " messages", nanoTime),
-                    sender.loop,
-                    network.nextIoThread(),
-                    () -> new ConnectionSettings(
-                                    broker,
-                                    broker.protoVer(),
-                                    // 23 bytes with the default prefix, which every broker accepts.
-                                    (broker.isLocal() ? "mqtt-dq-" : broker.clientidPrefix()) + channel.label() + "-"
-                                            + ClientIdHash.of(name + "@" + node),
-                                    broker.keepalive(),
-                                    Duration.ZERO,
-                                    0,
-                                    0,
-                                    will,
-                                    ConnectionOptions.DEFAULT)
-                            .negotiatingVersion(),
-                    new BackOff(network.random()),
-                    listener);
-        }
-
-        Stream<String> warnings() {
-            Stream<String> wait = Stream.ofNullable(session.budgetWait())
-                    .map(text ->
-                            "notify.at: the connection for status messages to %s closes repeatedly, and is %s; check that no other site has this node name"
-                                    .formatted(broker.displayName(), text));
-            return Stream.concat(denials.values().stream(), wait);
-        }
-
-        void start() {
-            if (broker.address() == null) {
-                log.error(
-                        "Cannot publish status messages to {}: its server is {}, and that variable is not set",
-                        name,
-                        broker.server());
-                return;
-            }
-            RenewedFiles.watch(broker, runtime, session::reconnect);
-            network.setSharedWill(broker, will);
-            session.start();
-        }
-
-        @Override
-        public void connected(PublishingConnection accepted, Connack connack) {
-            connection = accepted;
-            awaitingSince = null;
-            send(channel == Channel.STATUS ? sender.online(bridges.bridges()) : sender.state(sender.uplinkConnected));
-        }
-
-        @Override
-        public void disconnected(RemoteException reason) {
-            connection = null;
-            if (ending) {
-                // A reconnect would publish the online status again.
-                session.stop();
-            }
-        }
-
-        void send(byte[] message) {
-            PublishingConnection current = connection;
-            if (current == null) {
-                return;
-            }
-            long now = sender.loop.nanoTime();
-            if (awaitingSince != null && now - awaitingSince >= ACK_TIMEOUT.toNanos() && !current.isTransferring()) {
-                session.renew(new RemoteException(Reason.TIMEOUT, "no acknowledgement of a status message"));
-                return;
-            }
-            awaitingSince = awaitingSince == null ? Long.valueOf(now) : awaitingSince;
-            publish(current, topic, message, () -> {});
-            if (reportTopic != null) {
-                publish(current, reportTopic, message, () -> {});
-            }
-        }
-
-        private void publish(PublishingConnection current, String to, byte[] message, Runnable onResponse) {
-            current.publish(
-                    new OutboundPublish(to, message, Qos.AT_LEAST_ONCE, retained, MessageProperties.NONE),
-                    refusal -> sender.loop.execute(() -> {
-                        responded(to, refusal);
-                        onResponse.run();
-                    }));
-        }
-
-        private void responded(String to, @Nullable RemoteException refusal) {
-            awaitingSince = null;
-            if (refusal == null) {
-                session.progressed();
-                denials.remove(to);
-            } else if (refusal.reason() == Reason.REASON_CODE) {
-                String warning =
-                        "notify.at: %s rejected the status message for %s (%s); allow this account to publish retained messages there"
-                                .formatted(broker.displayName(), Printable.of(to), refusal.getMessage());
-                if (!warning.equals(denials.put(to, warning))) {
-                    log.warn("{}", warning);
-                }
-            } else {
-                log.warn(
-                        "Cannot publish the status message for {} to {}: {}",
-                        Printable.of(to),
-                        name,
-                        refusal.getMessage());
-            }
-        }
-
-        private boolean isRecipientIn(Configuration next) {
-            BrokerSettings successor = brokers(next).get(name);
-            return successor != null && successor.server().equals(broker.server()) && topic.equals(channel.topic(next));
-        }
-
-        /**
-         * Publishes the offline status, or clears the retained status if the next configuration no longer reports here.
-         */
-        void sendLast(@Nullable Configuration next, Runnable finished) {
-            PublishingConnection current = connection;
-            connection = null;
-            if (current == null) {
-                stop();
-                finished.run();
-                return;
-            }
-            boolean offline = next == null || isRecipientIn(next);
-            needsWill = offline && will != null;
-            ending = true;
-            if (reportTopic != null
-                    && next != null
-                    && !(offline && next.notifying().keepReport())) {
-                publish(current, reportTopic, new byte[0], () -> {});
-            }
-            publish(current, topic, offline ? sender.offline(channel) : new byte[0], () -> {
-                needsWill = false;
-                finished.run();
-            });
-        }
-
-        void stop() {
-            if (needsWill) {
-                session.abort();
-            } else {
-                session.stop();
-            }
-            network.setSharedWill(broker, null);
-        }
     }
 }

@@ -1,0 +1,237 @@
+package dev.mqttdq.bridge.notify;
+
+import dev.mqttdq.bridge.notify.StatusMessages.Channel;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.NotifySettings;
+import dev.mqttdq.config.value.Profile;
+import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.ClientIdHash;
+import dev.mqttdq.mqtt.ConnectionListener;
+import dev.mqttdq.mqtt.ConnectionOptions;
+import dev.mqttdq.mqtt.ConnectionSettings;
+import dev.mqttdq.mqtt.PublishingConnection;
+import dev.mqttdq.mqtt.client.ClientRuntime;
+import dev.mqttdq.mqtt.client.ConnectionLog;
+import dev.mqttdq.mqtt.client.RenewedFiles;
+import dev.mqttdq.mqtt.client.SupervisedConnection;
+import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.mqtt.packet.RemoteException.Reason;
+import dev.mqttdq.mqtt.packet.Will;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a connection to one broker for one {@link Channel}, and publishes its messages while connected. Belongs to the
+ * loop of {@link StatusMessages}; any thread may call {@link #warnings}.
+ */
+final class StatusRecipient implements ConnectionListener<PublishingConnection> {
+
+    private static final Logger log = LoggerFactory.getLogger(StatusMessages.class);
+    private static final Duration ACK_TIMEOUT = Duration.ofSeconds(30);
+
+    private final Supplier<byte[]> currentMessage;
+    private final byte[] offlineMessage;
+    final Channel channel;
+    private final String name;
+    private final BrokerSettings broker;
+    private final ClientRuntime runtime;
+    private final SupervisedConnection session;
+    private final String topic;
+    private final boolean retained;
+
+    /** The topic on which each report is retained a second time; null if there is none. */
+    private final @Nullable String reportTopic;
+
+    private @Nullable PublishingConnection connection;
+    /** The time since which an acknowledgement is outstanding; null if none is. */
+    private @Nullable Long awaitingSince;
+
+    private final @Nullable Will will;
+    /** Whether the offline status was sent and is not acknowledged, so that the will has to stand in for it. */
+    private boolean needsWill;
+
+    private boolean ending;
+
+    /** A warning for each topic whose last message was rejected. Any thread may read it. */
+    private final Map<String, String> denials = new ConcurrentSkipListMap<>();
+
+    StatusRecipient(
+            Configuration configuration,
+            Channel channel,
+            String name,
+            BrokerSettings broker,
+            ClientRuntime runtime,
+            Supplier<byte[]> currentMessage,
+            byte[] offlineMessage) {
+        this.currentMessage = currentMessage;
+        this.offlineMessage = offlineMessage;
+        this.channel = channel;
+        this.name = name;
+        this.broker = broker;
+        this.runtime = runtime;
+        String node = configuration.nodeName();
+        topic = Objects.requireNonNull(channel.topic(configuration));
+        Profile.Limits limits = broker.limits();
+        retained = (limits == null || limits.retained())
+                && (broker.profile() == null || broker.profile().allowsRetain(topic, 0));
+        reportTopic = retained
+                        && channel == Channel.STATUS
+                        && configuration.notifying().keepReport()
+                ? topic + NotifySettings.REPORT_SUFFIX
+                : null;
+        will = limits == null || limits.wills() ? new Will(topic, offlineMessage) : null;
+        ConnectionListener<PublishingConnection> listener = this;
+        session = SupervisedConnection.publishing(
+                new ConnectionLog(channel.label() + " messages", runtime.loop()::nanoTime),
+                runtime.loop(),
+                runtime.network().nextIoThread(),
+                () -> new ConnectionSettings(
+                                broker,
+                                broker.protoVer(),
+                                // 23 bytes with the default prefix, which every broker accepts.
+                                (broker.isLocal() ? "mqtt-dq-" : broker.clientidPrefix()) + channel.label() + "-"
+                                        + ClientIdHash.of(name + "@" + node),
+                                broker.keepalive(),
+                                Duration.ZERO,
+                                0,
+                                0,
+                                will,
+                                ConnectionOptions.DEFAULT)
+                        .negotiatingVersion(),
+                new BackOff(runtime.network().random()),
+                listener);
+    }
+
+    Stream<String> warnings() {
+        Stream<String> wait = Stream.ofNullable(session.budgetWait())
+                .map(text ->
+                        "notify.at: the connection for status messages to %s closes repeatedly, and is %s; check that no other site has this node name"
+                                .formatted(broker.displayName(), text));
+        return Stream.concat(denials.values().stream(), wait);
+    }
+
+    void start() {
+        if (broker.address() == null) {
+            log.error(
+                    "Cannot publish status messages to {}: its server is {}, and that variable is not set",
+                    name,
+                    broker.server());
+            return;
+        }
+        RenewedFiles.watch(broker, runtime, session::reconnect);
+        runtime.network().setSharedWill(broker, will);
+        session.start();
+    }
+
+    @Override
+    public void connected(PublishingConnection accepted, Connack connack) {
+        connection = accepted;
+        awaitingSince = null;
+        send(currentMessage.get());
+    }
+
+    @Override
+    public void disconnected(RemoteException reason) {
+        connection = null;
+        if (ending) {
+            // A reconnect would publish the online status again.
+            session.stop();
+        }
+    }
+
+    void send(byte[] message) {
+        PublishingConnection current = connection;
+        if (current == null) {
+            return;
+        }
+        long now = runtime.loop().nanoTime();
+        if (awaitingSince != null && now - awaitingSince >= ACK_TIMEOUT.toNanos() && !current.isTransferring()) {
+            session.renew(new RemoteException(Reason.TIMEOUT, "no acknowledgement of a status message"));
+            return;
+        }
+        if (awaitingSince == null) {
+            awaitingSince = now;
+        }
+        publish(current, topic, message, () -> {});
+        if (reportTopic != null) {
+            publish(current, reportTopic, message, () -> {});
+        }
+    }
+
+    private void publish(PublishingConnection current, String to, byte[] message, Runnable onResponse) {
+        current.publish(
+                new OutboundPublish(to, message, Qos.AT_LEAST_ONCE, retained, MessageProperties.NONE),
+                refusal -> runtime.loop().execute(() -> {
+                    responded(to, refusal);
+                    onResponse.run();
+                }));
+    }
+
+    private void responded(String to, @Nullable RemoteException refusal) {
+        awaitingSince = null;
+        if (refusal == null) {
+            session.progressed();
+            denials.remove(to);
+        } else if (refusal.reason() == Reason.REASON_CODE) {
+            String warning =
+                    "notify.at: %s rejected the status message for %s (%s); allow this account to publish retained messages there"
+                            .formatted(broker.displayName(), Printable.of(to), refusal.getMessage());
+            if (!warning.equals(denials.put(to, warning))) {
+                log.warn("{}", warning);
+            }
+        } else {
+            log.warn(
+                    "Cannot publish the status message for {} to {}: {}", Printable.of(to), name, refusal.getMessage());
+        }
+    }
+
+    private boolean isRecipientIn(Configuration next) {
+        BrokerSettings successor = StatusMessages.brokers(next).get(name);
+        return successor != null && successor.server().equals(broker.server()) && topic.equals(channel.topic(next));
+    }
+
+    /**
+     * Publishes the offline status, or clears the retained status if the next configuration no longer reports here.
+     */
+    void sendLast(@Nullable Configuration next, Runnable finished) {
+        PublishingConnection current = connection;
+        connection = null;
+        if (current == null) {
+            stop();
+            finished.run();
+            return;
+        }
+        boolean offline = next == null || isRecipientIn(next);
+        needsWill = offline && will != null;
+        ending = true;
+        if (reportTopic != null && next != null && !(offline && next.notifying().keepReport())) {
+            publish(current, reportTopic, new byte[0], () -> {});
+        }
+        publish(current, topic, offline ? offlineMessage : new byte[0], () -> {
+            needsWill = false;
+            finished.run();
+        });
+    }
+
+    void stop() {
+        if (needsWill) {
+            session.abort();
+        } else {
+            session.stop();
+        }
+        runtime.network().setSharedWill(broker, null);
+    }
+}
