@@ -100,7 +100,9 @@ final class CommitWindow {
         held.addAll(arrivals);
         heldBytes += bytes;
         if (packets > 0) {
-            firstUnacknowledgedAt = unacknowledged == 0 ? now : firstUnacknowledgedAt;
+            if (unacknowledged == 0) {
+                firstUnacknowledgedAt = now;
+            }
             lastUnacknowledgedAt = now;
             unacknowledged += packets;
         }

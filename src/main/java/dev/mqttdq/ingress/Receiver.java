@@ -103,9 +103,11 @@ final class Receiver implements Intake {
         for (InboundPublish publish : publishes) {
             AckSequence.Ticket ticket =
                     publish.qos() == Qos.AT_MOST_ONCE ? null : sequence.open(publish.packetId(), publish.qos(), now);
-            packets += ticket == null ? 0 : 1;
-            if (ticket != null && unreleased.isRedelivery(publish, ticket)) {
-                continue;
+            if (ticket != null) {
+                packets++;
+                if (unreleased.isRedelivery(publish, ticket)) {
+                    continue;
+                }
             }
             RetainedReplay origin = replay != null && replay.isCopy(connection, publish) ? replay : null;
             if (isApplicationMessage(publish)

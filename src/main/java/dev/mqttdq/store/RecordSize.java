@@ -25,7 +25,9 @@ public final class RecordSize {
         }
         bytes += 10 + bound(properties.contentType()) + bound(properties.responseTopic());
         byte[] correlationData = properties.correlationData();
-        bytes += correlationData == null ? 0 : 4 + correlationData.length;
+        if (correlationData != null) {
+            bytes += 4 + correlationData.length;
+        }
         for (UserProperty property : properties.userProperties()) {
             bytes += bound(property.key()) + bound(property.value());
         }

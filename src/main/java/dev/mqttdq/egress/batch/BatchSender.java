@@ -398,7 +398,9 @@ public final class BatchSender extends Sender<BatchDelivery> {
     }
 
     private void receiverResponded(ReceiptWatch watch) {
-        resumeAt = watch.isProbing() ? now() : resumeAt;
+        if (watch.isProbing()) {
+            resumeAt = now();
+        }
         watch.reset();
         unconfirmed().forEach(message -> message.receiverResponded(now()));
     }

@@ -154,7 +154,9 @@ final class ReceiptWatch {
     /** A receipt has confirmed more messages, or none is left to confirm. */
     void reset() {
         failures = 0;
-        problem = subscribed ? null : problem;
+        if (subscribed) {
+            problem = null;
+        }
     }
 
     BackOff resends() {

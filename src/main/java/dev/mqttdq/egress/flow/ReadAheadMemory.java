@@ -45,7 +45,9 @@ public final class ReadAheadMemory {
             repayIfUnused();
             int requested = generation;
             awaitingLoan = !share.borrow(bytes, () -> loop.execute(() -> granted(requested, bytes)));
-            loan += awaitingLoan ? 0 : bytes;
+            if (!awaitingLoan) {
+                loan += bytes;
+            }
         }
         return !awaitingLoan;
     }

@@ -76,7 +76,9 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
 
     void add(String batchTopic, Receipt.StreamReport entry) {
         if (pendingEntries < 2 * StreamPositions.MAX_STREAMS) {
-            pendingEntries += pending.containsKey(batchTopic) ? 0 : batchTopic.length() / CHARS_PER_ENTRY;
+            if (!pending.containsKey(batchTopic)) {
+                pendingEntries += batchTopic.length() / CHARS_PER_ENTRY;
+            }
             Map<String, Receipt.StreamReport> ofTopic =
                     pending.computeIfAbsent(batchTopic, any -> new LinkedHashMap<>());
             // One refusal for each topic, whose cause would otherwise make the receipt too large.

@@ -104,7 +104,9 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
             @Override
             public void write(ChannelHandlerContext ctx, Object bytes, ChannelPromise promise) {
                 // The WebSocket handshake and control frames pass through here too.
-                written += bytes instanceof ByteBuf buffer ? buffer.readableBytes() : 0;
+                if (bytes instanceof ByteBuf buffer) {
+                    written += buffer.readableBytes();
+                }
                 ctx.write(bytes, promise);
             }
         };
@@ -257,7 +259,9 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         Request request = new Request(exchange, reasonCode);
         while (exchange.packetId == 0) {
             lastPacketId = lastPacketId % PACKET_IDS + 1;
-            exchange.packetId = requests.containsKey(lastPacketId) ? 0 : lastPacketId;
+            if (!requests.containsKey(lastPacketId)) {
+                exchange.packetId = lastPacketId;
+            }
         }
 
         requests.put(exchange.packetId, request);

@@ -194,9 +194,13 @@ public final class PublishWindow {
         Qos qos = entry.publish.qos();
         inflight += change;
         entry.sender.inflight += change;
-        unacknowledged += qos == Qos.AT_MOST_ONCE ? 0 : change;
-        unacknowledgedBytes += qos == Qos.AT_MOST_ONCE ? 0 : change * entry.bytes;
-        qos2 += qos == Qos.EXACTLY_ONCE ? change : 0;
+        if (qos != Qos.AT_MOST_ONCE) {
+            unacknowledged += change;
+            unacknowledgedBytes += change * entry.bytes;
+        }
+        if (qos == Qos.EXACTLY_ONCE) {
+            qos2 += change;
+        }
     }
 
     private record WaitingPublish(

@@ -28,7 +28,9 @@ final class ReadPacer {
 
     void received(Qos qos) {
         messages++;
-        unacknowledged += qos == Qos.AT_MOST_ONCE ? 0 : 1;
+        if (qos != Qos.AT_MOST_ONCE) {
+            unacknowledged++;
+        }
     }
 
     /** Ends a read and returns the pause in nanoseconds, or 0 for none. */

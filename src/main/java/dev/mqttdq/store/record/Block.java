@@ -144,7 +144,9 @@ public record Block(
                 found.putIfAbsent(offset, record(offset));
             } catch (StorageException e) {
                 LOG.debug("Skipping a corrupt record: {}", e.getMessage());
-                newer = e.kind() == StorageException.Kind.NEWER ? e : newer;
+                if (e.kind() == StorageException.Kind.NEWER) {
+                    newer = e;
+                }
             }
         }
         return newer;

@@ -67,7 +67,9 @@ public final class UnreadablePages {
             long unreadable = 0;
             ByteBuffer page = ByteBuffer.allocate(PAGE_BYTES);
             for (long i = 0; i < pages; i++) {
-                unreadable += readPage(channel, page, i * PAGE_BYTES) ? 0 : 1;
+                if (!readPage(channel, page, i * PAGE_BYTES)) {
+                    unreadable++;
+                }
             }
             if (unreadable == 0 || (unreadable == pages && pages > 1)) {
                 return false;

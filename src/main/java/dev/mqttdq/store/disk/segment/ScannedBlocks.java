@@ -172,7 +172,11 @@ public final class ScannedBlocks {
                 Block header = window.get(i) == MAGIC_FIRST_BYTE && Block.isMagic(window.getLong(i))
                         ? header(window.duplicate().position(i))
                         : null;
-                i += header == null ? 1 : note(channel, new Found(start + i, header), found);
+                if (header == null) {
+                    i++;
+                } else {
+                    i += note(channel, new Found(start + i, header), found);
+                }
             }
             start += i;
         }
@@ -224,7 +228,9 @@ public final class ScannedBlocks {
         for (Found copy : copies) {
             if (records.size() < wanted) {
                 StorageException unknown = read(channel, copy).collectIntact(from, to, records);
-                newer = unknown == null ? newer : unknown;
+                if (unknown != null) {
+                    newer = unknown;
+                }
             }
         }
         return records;

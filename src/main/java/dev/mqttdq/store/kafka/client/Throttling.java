@@ -50,8 +50,12 @@ public final class Throttling {
             if (!isActive()) {
                 log.warn("Kafka engine: {}", WARNING);
             }
-            endsAt = isActive() && endsAt - end > 0 ? endsAt : end;
-            longest = delay.compareTo(longest) > 0 ? delay : longest;
+            if (!isActive() || endsAt - end <= 0) {
+                endsAt = end;
+            }
+            if (delay.compareTo(longest) > 0) {
+                longest = delay;
+            }
         } else if (isActive() && now - endsAt > 0) {
             longest = Duration.ZERO;
             log.info("Kafka engine: Kafka no longer throttles this instance");
