@@ -11,10 +11,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class HeapShare {
 
     /** The minimum share: a few ordinary messages. */
-    private static final long LEAST = 64 << 10;
+    private static final long MIN_BYTES = 64 << 10;
 
     private final long all;
-    private final long most;
+    private final long maxBytes;
     private final AtomicInteger holders = new AtomicInteger();
     private long lent;
     private final Deque<Loan> asked = new ArrayDeque<>();
@@ -23,11 +23,11 @@ public final class HeapShare {
 
     /**
      * @param all the budget, in bytes
-     * @param most the maximum share
+     * @param maxBytes the maximum share
      */
-    public HeapShare(long all, long most) {
+    public HeapShare(long all, long maxBytes) {
         this.all = all;
-        this.most = most;
+        this.maxBytes = maxBytes;
     }
 
     /** Adds a holder, until {@link #leave}. */
@@ -41,7 +41,7 @@ public final class HeapShare {
 
     /** How many bytes each may hold now. */
     public long bytes() {
-        return Math.max(LEAST, Math.min(most, all / Math.max(1, holders.get())));
+        return Math.max(MIN_BYTES, Math.min(maxBytes, all / Math.max(1, holders.get())));
     }
 
     /**

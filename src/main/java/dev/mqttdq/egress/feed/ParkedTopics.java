@@ -168,7 +168,7 @@ final class ParkedTopics {
         String topic = message.message().topic();
         Parked blocked = parked.get(topic);
         if (blocked != null) {
-            noteIfReplayed(message);
+            recordIfReplayed(message);
             memory.release(message.message().weight());
             blocked.add(message.offset(), message.message().weight());
             // After an earlier recall, a message from before the deferred ones can arrive this late.
@@ -189,14 +189,14 @@ final class ParkedTopics {
         return waits;
     }
 
-    private void noteIfReplayed(StoredMessage message) {
+    private void recordIfReplayed(StoredMessage message) {
         if (Append.isReplayed(message.key())) {
             replayed.add(message.offset());
         }
     }
 
     void park(StoredMessage message, Duration delay) {
-        noteIfReplayed(message);
+        recordIfReplayed(message);
         int weight = message.message().weight();
         memory.release(weight);
         parked.computeIfAbsent(message.message().topic(), Parked::new).parkFor(message.offset(), weight, delay);

@@ -38,7 +38,7 @@ import org.springframework.util.Assert;
 public final class PartitionFeed {
 
     /** Reading stops while this many messages are parked. Deferred messages do not count. */
-    private static final int MAX_HELD_BACK = 50_000;
+    private static final int MAX_PARKED = 50_000;
 
     /** Reading also stops when delivered and deferred messages have alternated this often. */
     private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps();
@@ -156,7 +156,7 @@ public final class PartitionFeed {
 
     private boolean isFull() {
         PartitionSnapshot stored = queue.snapshot();
-        return parked.waiting() >= MAX_HELD_BACK || (stored.deferred() > 0 && stored.gaps() >= MAX_GAPS);
+        return parked.waiting() >= MAX_PARKED || (stored.deferred() > 0 && stored.gaps() >= MAX_GAPS);
     }
 
     /** The change may have corrected the cause of a rejection, or shortened {@code topic_interval_ms}. */

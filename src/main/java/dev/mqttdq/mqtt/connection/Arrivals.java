@@ -21,7 +21,7 @@ final class Arrivals {
     /** The QoS 2 packet IDs between our PUBREC and the PUBREL. A PUBLISH with such an ID is a duplicate. */
     private final BitSet unreleased = new BitSet();
 
-    private List<InboundPublish> together = new ArrayList<>();
+    private List<InboundPublish> batch = new ArrayList<>();
     private long bytes;
 
     Arrivals(Consumer<List<InboundPublish>> listener) {
@@ -32,7 +32,7 @@ final class Arrivals {
      * Takes a message; returns false for one that is acknowledged already, whose PUBREC the broker seems to have
      * missed.
      */
-    boolean take(InboundPublish publish) {
+    boolean add(InboundPublish publish) {
         if (publish.qos() == Qos.EXACTLY_ONCE) {
             if (unreleased.get(publish.packetId())) {
                 return false;
@@ -42,23 +42,23 @@ final class Arrivals {
             }
             unacknowledged.set(publish.packetId());
         }
-        together.add(publish);
+        batch.add(publish);
         bytes += publish.payload().length;
         return true;
     }
 
     /** Whether the batch should be delivered before more is read. */
-    boolean areMany() {
+    boolean isFull() {
         return bytes >= MAX_BATCH_BYTES;
     }
 
     /** Delivers the batch, and returns whether it had any message. */
     boolean flush() {
-        if (together.isEmpty()) {
+        if (batch.isEmpty()) {
             return false;
         }
-        List<InboundPublish> publishes = together;
-        together = new ArrayList<>();
+        List<InboundPublish> publishes = batch;
+        batch = new ArrayList<>();
         bytes = 0;
         listener.accept(publishes);
         return true;

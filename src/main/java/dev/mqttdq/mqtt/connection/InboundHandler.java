@@ -28,7 +28,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
     private final IntConsumer released;
     private final Arrivals arrivals;
     private final ReadPacer pacer = new ReadPacer();
-    private boolean lingering;
+    private boolean paused;
     private boolean closing;
     private boolean hasDelivered;
     private volatile boolean batchOpen;
@@ -77,10 +77,10 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
     private void receive(InboundPublish publish) throws IOException {
         batchOpen = true;
         pacer.received(publish.qos());
-        if (!arrivals.take(publish)) {
+        if (!arrivals.add(publish)) {
             outbound.reply(MqttMessageType.PUBREC, publish.packetId());
         }
-        if (arrivals.areMany()) {
+        if (arrivals.isFull()) {
             deliverBatch();
         }
     }
@@ -106,17 +106,17 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
         batchOpen = false;
         long pause = pacer.readComplete(ctx.executor().ticker().nanoTime());
         if (pause > 0) {
-            linger(pause);
+            pauseReading(pause);
         }
     }
 
-    private void linger(long nanos) {
-        lingering = true;
+    private void pauseReading(long nanos) {
+        paused = true;
         updateAutoRead();
         channel.eventLoop()
                 .schedule(
                         () -> {
-                            lingering = false;
+                            paused = false;
                             updateAutoRead();
                         },
                         nanos,
@@ -130,7 +130,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
     }
 
     private void updateAutoRead() {
-        channel.config().setAutoRead(closing || (!lingering && !appliesBackpressure()));
+        channel.config().setAutoRead(closing || (!paused && !appliesBackpressure()));
     }
 
     /** Responses ahead of the first message are read even if the budget is exhausted. */

@@ -190,13 +190,13 @@ public final class PublishWindow {
         return wait == 0;
     }
 
-    private void count(WaitingPublish entry, int change) {
-        Qos qos = entry.publish.qos();
+    private void count(WaitingPublish message, int change) {
+        Qos qos = message.publish.qos();
         inflight += change;
-        entry.sender.inflight += change;
+        message.sender.inflight += change;
         if (qos != Qos.AT_MOST_ONCE) {
             unacknowledged += change;
-            unacknowledgedBytes += change * entry.bytes;
+            unacknowledgedBytes += change * message.bytes;
         }
         if (qos == Qos.EXACTLY_ONCE) {
             qos2 += change;

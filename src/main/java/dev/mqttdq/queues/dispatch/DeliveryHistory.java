@@ -132,7 +132,7 @@ final class DeliveryHistory {
     }
 
     /** Releases messages that this consumer has not rejected, the longest held first. */
-    List<Long> takeFor(Consumer consumer, int most) {
+    List<Long> takeFor(Consumer consumer, int max) {
         if (held.size() == notFor.getOrDefault(consumer, 0)) {
             return List.of();
         }
@@ -141,7 +141,7 @@ final class DeliveryHistory {
                 // A consumer that disconnected with this message must not be the next to get it.
                 .filter(entry -> !entry.excluded().isEmpty()
                         || !entry.failures().clients().contains(consumer.clientId()))
-                .limit(most)
+                .limit(max)
                 .toList();
         found.forEach(this::letGo);
         return found.stream().map(DeliveryState::offset).toList();

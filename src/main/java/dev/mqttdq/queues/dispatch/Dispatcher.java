@@ -52,7 +52,7 @@ public final class Dispatcher {
     static final int MAX_HELD = 10_000;
 
     /** The delay for a message that is too large for every consumer. A new consumer is offered it at once. */
-    private static final Duration UNREADABLE_WAIT = Duration.ofSeconds(10);
+    private static final Duration TOO_LARGE_DELAY = Duration.ofSeconds(10);
 
     /** The maximum retry delay, unless {@code redispatch_interval} is longer. */
     private static final Duration MAX_BACK_OFF = Duration.ofSeconds(30);
@@ -73,10 +73,10 @@ public final class Dispatcher {
     private boolean polling;
     private boolean paused;
     /** The timer for {@code ack_timeout}; null while nothing is in flight. */
-    private @Nullable Future<?> watch;
+    private @Nullable Future<?> ackTimer;
 
-    private Runnable answered = () -> {};
-    private Future<?> timer = CompletableFuture.completedFuture(null);
+    private Runnable onDrained = () -> {};
+    private Future<?> retryTimer = CompletableFuture.completedFuture(null);
 
     /** Counted from the start of the process. Any thread may read them. */
     public static final class Counters {
@@ -112,12 +112,12 @@ public final class Dispatcher {
     public void reconfigure(MessageQueueSettings next) {
         settings = next;
         ready.reconfigure(next, consumers);
-        if (watch != null) {
+        if (ackTimer != null) {
             // The new timeout may be shorter.
-            watch.cancel(false);
-            watch = null;
+            ackTimer.cancel(false);
+            ackTimer = null;
         }
-        expire();
+        checkAckTimeouts();
         replenish();
     }
 
@@ -147,7 +147,7 @@ public final class Dispatcher {
                 store.release(offset);
             }
         });
-        tellIfAnswered();
+        notifyIfDrained();
         replenish();
     }
 
@@ -187,7 +187,7 @@ public final class Dispatcher {
         if (consumer.answered(offset, attempt)) {
             counters.inflight.decrementAndGet();
             if (consumed) {
-                end(offset, Settlement.PUBLISHED);
+                settle(offset, Settlement.PUBLISHED);
             } else {
                 counters.rejected.increment();
                 refused(consumer, failed(consumer, offset, attempt), "rejected it");
@@ -221,9 +221,9 @@ public final class Dispatcher {
      * Redelivers messages that exceeded {@code ack_timeout}, and schedules the next check. Only a consumer's oldest
      * message counts as failed, because it may not have started on the others.
      */
-    private void expire() {
+    private void checkAckTimeouts() {
         long timeout = settings.ackTimeout().toNanos();
-        if (timeout == 0 || watch != null) {
+        if (timeout == 0 || ackTimer != null) {
             return;
         }
         long now = loop.nanoTime();
@@ -248,10 +248,10 @@ public final class Dispatcher {
             }
         }
         if (next < Long.MAX_VALUE) {
-            watch = loop.schedule(Duration.ofNanos(next), () -> {
-                watch = null;
-                expire();
-                tellIfAnswered();
+            ackTimer = loop.schedule(Duration.ofNanos(next), () -> {
+                ackTimer = null;
+                checkAckTimeouts();
+                notifyIfDrained();
                 replenish();
             });
         }
@@ -263,15 +263,15 @@ public final class Dispatcher {
     }
 
     /** Stops dispatching, and runs the callback once no message is in flight. */
-    public void pause(Runnable whenAnswered) {
-        answered = whenAnswered;
+    public void pause(Runnable whenDrained) {
+        onDrained = whenDrained;
         paused = true;
-        tellIfAnswered();
+        notifyIfDrained();
     }
 
     public void resume() {
         paused = false;
-        answered = () -> {};
+        onDrained = () -> {};
         replenish();
     }
 
@@ -281,9 +281,9 @@ public final class Dispatcher {
                 .toList();
     }
 
-    private void tellIfAnswered() {
+    private void notifyIfDrained() {
         if (paused && counters.inflight.get() == 0) {
-            answered.run();
+            onDrained.run();
         }
     }
 
@@ -293,7 +293,7 @@ public final class Dispatcher {
         }
         ready.update(consumer);
         history.takeFor(consumer, ready.room(consumer)).forEach(store::release);
-        tellIfAnswered();
+        notifyIfDrained();
         replenish();
     }
 
@@ -310,7 +310,7 @@ public final class Dispatcher {
 
     private void arrived(List<StoredMessage> batch) {
         polling = false;
-        context.sent().reach(batch, context.wallClock().millis());
+        context.sent().advance(batch, context.wallClock().millis());
         batch.forEach(this::dispatch);
         replenish();
     }
@@ -318,7 +318,7 @@ public final class Dispatcher {
     private void dispatch(StoredMessage stored) {
         long offset = stored.offset();
         // What was delivered before a restart counts as delivered once.
-        DeliveryState before = history.of(offset, context.sent().isBefore(stored) ? 1 : 0);
+        DeliveryState before = history.of(offset, context.sent().mayHaveDelivered(stored) ? 1 : 0);
         if (paused) {
             store.release(offset);
             return;
@@ -330,7 +330,7 @@ public final class Dispatcher {
         Optional<BridgeMessage> message =
                 stored.message().correctedBy(context.wallClock()).unexpired(now);
         if (message.isEmpty()) {
-            end(offset, Settlement.dropped(DropReason.EXPIRED));
+            settle(offset, Settlement.dropped(DropReason.EXPIRED));
             return;
         }
         offer(before, message.get());
@@ -344,19 +344,19 @@ public final class Dispatcher {
         long offset = before.offset();
         Consumer consumer;
         while ((consumer = ready.next(before.excluded())) != null) {
-            switch (offered(offset, message, before.attempts() + 1, consumer)) {
+            switch (offerTo(offset, message, before.attempts() + 1, consumer)) {
                 case SENT -> {
                     counters.delivered.increment();
                     counters.inflight.incrementAndGet();
                     ready.served(consumer);
-                    expire();
+                    checkAckTimeouts();
                     return;
                 }
                 case NO_ROOM -> ready.update(consumer);
                 case TOO_LARGE, OWN_MESSAGE -> {
                     // This is no attempt, and must not postpone the retry for consumers that rejected it.
                     long wait = Math.max(
-                            UNREADABLE_WAIT.toNanos(),
+                            TOO_LARGE_DELAY.toNanos(),
                             settings.redispatchInterval().toNanos());
                     long until = before.excluded().isEmpty() ? loop.nanoTime() + wait : before.until();
                     before = before.notFor(consumer, consumers, until);
@@ -371,7 +371,7 @@ public final class Dispatcher {
         }
     }
 
-    private Answer offered(long offset, BridgeMessage message, int attempt, Consumer consumer) {
+    private Answer offerTo(long offset, BridgeMessage message, int attempt, Consumer consumer) {
         return consumer.offer(
                 new Delivery(
                         offset,
@@ -391,8 +391,8 @@ public final class Dispatcher {
     }
 
     private void wakeWhenDue() {
-        timer.cancel(false);
-        history.untilNextIsDue(loop.nanoTime()).ifPresent(delay -> timer = loop.schedule(delay, this::wake));
+        retryTimer.cancel(false);
+        history.untilNextIsDue(loop.nanoTime()).ifPresent(delay -> retryTimer = loop.schedule(delay, this::wake));
     }
 
     private void wake() {
@@ -414,11 +414,12 @@ public final class Dispatcher {
                 found -> found.forEach(stored -> context.deadLetters()
                         .accept(
                                 new DeadLetter(stored.message(), DropReason.MAX_DELIVERIES, failures, why, now),
-                                () -> loop.execute(() -> end(offset, Settlement.dropped(DropReason.MAX_DELIVERIES))))));
+                                () -> loop.execute(
+                                        () -> settle(offset, Settlement.dropped(DropReason.MAX_DELIVERIES))))));
         return true;
     }
 
-    private void end(long offset, Settlement settlement) {
+    private void settle(long offset, Settlement settlement) {
         history.forget(offset);
         store.settle(offset, settlement);
     }

@@ -85,17 +85,17 @@ public final class SentMark {
     }
 
     /** Whether an earlier run may have delivered this unsettled message. */
-    boolean isBefore(StoredMessage stored) {
+    boolean mayHaveDelivered(StoredMessage stored) {
         BridgeMessage message = stored.message();
         return stored.offset() < found[priority(message)]
                 && message.heldUntilMillis() <= Math.max(message.arrivedAtMillis(), foundMillis);
     }
 
     /** Advances the mark before a batch is dispatched. */
-    void reach(List<StoredMessage> batch, long nowMillis) {
+    void advance(List<StoredMessage> batch, long nowMillis) {
         for (StoredMessage stored : batch) {
-            int its = priority(stored.message());
-            reached[its] = Math.max(reached[its], stored.offset() + 1);
+            int level = priority(stored.message());
+            reached[level] = Math.max(reached[level], stored.offset() + 1);
         }
         ByteBuffer bytes =
                 ByteBuffer.allocate(BYTES).putLong(MAGIC).putLong(legacyEnd).putLong(nowMillis);

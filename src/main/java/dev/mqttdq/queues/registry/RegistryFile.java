@@ -118,7 +118,7 @@ final class RegistryFile {
                         StorageException.Kind.CORRUPT,
                         "cannot read " + catalog.locate(key) + ": " + String.join("; ", found));
             }
-            damages.add("The queue registry is damaged and was saved as " + moveAside(document) + ": "
+            damages.add("The queue registry is damaged and was saved as " + quarantine(document) + ": "
                     + String.join("; ", found));
         }
         return new Content(queues, options);
@@ -168,7 +168,7 @@ final class RegistryFile {
         }
     }
 
-    private String moveAside(byte[] damaged) {
+    private String quarantine(byte[] damaged) {
         int number = 1;
         while (catalog.read(key + "." + number + ".damaged").isPresent()) {
             number++;

@@ -19,13 +19,13 @@ class ArrivalsTest {
 
     @Test
     void deliversMessagesOfOneReadAsOneBatch() {
-        arrivals.take(publish(1, Qos.AT_LEAST_ONCE, 1));
-        arrivals.take(publish(0, Qos.AT_MOST_ONCE, 1));
+        arrivals.add(publish(1, Qos.AT_LEAST_ONCE, 1));
+        arrivals.add(publish(0, Qos.AT_MOST_ONCE, 1));
         assertThat(batches).isEmpty();
 
         arrivals.flush();
         arrivals.flush();
-        arrivals.take(publish(2, Qos.AT_LEAST_ONCE, 1));
+        arrivals.add(publish(2, Qos.AT_LEAST_ONCE, 1));
         arrivals.flush();
 
         assertThat(batches).containsExactly(List.of(1, 0), List.of(2));
@@ -33,28 +33,28 @@ class ArrivalsTest {
 
     @Test
     void aBatchIsFullAt256Kb() {
-        arrivals.take(publish(1, Qos.AT_LEAST_ONCE, 200_000));
-        assertThat(arrivals.areMany()).isFalse();
-        arrivals.take(publish(2, Qos.AT_LEAST_ONCE, 100_000));
-        assertThat(arrivals.areMany()).isTrue();
+        arrivals.add(publish(1, Qos.AT_LEAST_ONCE, 200_000));
+        assertThat(arrivals.isFull()).isFalse();
+        arrivals.add(publish(2, Qos.AT_LEAST_ONCE, 100_000));
+        assertThat(arrivals.isFull()).isTrue();
 
         arrivals.flush();
 
-        assertThat(arrivals.areMany()).isFalse();
+        assertThat(arrivals.isFull()).isFalse();
     }
 
     @Test
     void deliversAQos2MessageOnceUntilItIsReleased() {
-        assertThat(arrivals.take(publish(7, Qos.EXACTLY_ONCE, 1))).isTrue();
+        assertThat(arrivals.add(publish(7, Qos.EXACTLY_ONCE, 1))).isTrue();
         // Not stored yet, so the PUBREC is still to come.
-        assertThat(arrivals.take(publish(7, Qos.EXACTLY_ONCE, 1))).isTrue();
+        assertThat(arrivals.add(publish(7, Qos.EXACTLY_ONCE, 1))).isTrue();
         arrivals.acknowledged(7);
-        assertThat(arrivals.take(publish(7, Qos.EXACTLY_ONCE, 1))).isFalse();
+        assertThat(arrivals.add(publish(7, Qos.EXACTLY_ONCE, 1))).isFalse();
         arrivals.flush();
         assertThat(batches).containsExactly(List.of(7));
 
         arrivals.released(7);
-        assertThat(arrivals.take(publish(7, Qos.EXACTLY_ONCE, 1))).isTrue();
+        assertThat(arrivals.add(publish(7, Qos.EXACTLY_ONCE, 1))).isTrue();
         arrivals.flush();
 
         assertThat(batches).containsExactly(List.of(7), List.of(7));
@@ -62,8 +62,8 @@ class ArrivalsTest {
 
     @Test
     void messagesOfQos1MayShareAnIdentifier() {
-        arrivals.take(publish(7, Qos.AT_LEAST_ONCE, 1));
-        arrivals.take(publish(7, Qos.AT_LEAST_ONCE, 1));
+        arrivals.add(publish(7, Qos.AT_LEAST_ONCE, 1));
+        arrivals.add(publish(7, Qos.AT_LEAST_ONCE, 1));
         arrivals.flush();
 
         assertThat(batches).containsExactly(List.of(7, 7));

@@ -39,9 +39,10 @@ class SentMarkTest {
         Files.write(
                 directory.resolve("q.sent"),
                 ByteBuffer.allocate(88).putLong(1_000).putLong(8).array());
-        assertThat(open().isBefore(new StoredMessage(7, arrivedAt(36), null))).isTrue();
+        assertThat(open().mayHaveDelivered(new StoredMessage(7, arrivedAt(36), null)))
+                .isTrue();
 
-        open().reach(List.of(new StoredMessage(20, arrivedAt(36), null)), 2_000);
+        open().advance(List.of(new StoredMessage(20, arrivedAt(36), null)), 2_000);
 
         assertThat(open().messageId(7, arrivedAt(36))).isEqualTo("7");
         assertThat(open().messageId(8, arrivedAt(36))).isEqualTo("8-10");

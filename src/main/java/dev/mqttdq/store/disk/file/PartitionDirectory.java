@@ -165,7 +165,7 @@ public final class PartitionDirectory {
         }
     }
 
-    public Path keepAside(Path damaged, long millis) {
+    public Path quarantine(Path damaged, long millis) {
         Path aside = damaged.resolveSibling(damaged.getFileName() + CORRUPT + millis);
         for (int i = 1; Files.exists(aside); i++) {
             aside = damaged.resolveSibling(damaged.getFileName() + CORRUPT + millis + "-" + i);
@@ -174,7 +174,7 @@ public final class PartitionDirectory {
         return aside;
     }
 
-    public long asideBytes() {
+    public long quarantinedBytes() {
         return list(name -> name.contains(CORRUPT)).stream()
                 .mapToLong(PartitionDirectory::size)
                 .sum();

@@ -206,7 +206,7 @@ public final class QueueLayout {
             if (Integer.toString(partitions).equals(layout.getProperty("partitions"))) {
                 return;
             }
-            if (setAside(generation)) {
+            if (moveToSurplus(generation)) {
                 generation++;
             }
             write(partitions, generation);
@@ -224,7 +224,7 @@ public final class QueueLayout {
         return children(SURPLUS).stream().anyMatch(partition -> number(partition, 1) == generation);
     }
 
-    private boolean setAside(int generation) throws IOException {
+    private boolean moveToSurplus(int generation) throws IOException {
         splitJournal();
         List<Path> present = children(PRESENT);
         for (Path partition : present) {

@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class DiskLog implements PartitionLog {
 
-    private static final long SMALLEST_SEGMENT_BYTES = 128 * 1024;
+    private static final long MIN_SEGMENT_BYTES = 128 * 1024;
 
     /** A full partition has at least this many segments, so that disk use follows the backlog closely. */
-    private static final int LEAST_SEGMENTS = 8;
+    private static final int MIN_SEGMENTS = 8;
 
     /** A consumed active segment is deleted once it exceeds this size or half a segment. */
     private static final long IDLE_TAIL_BYTES = 1024 * 1024;
@@ -147,7 +147,7 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public long storedBytes() {
-        return segments.totals().fileBytes() + journal.fileBytes() + recovery.asideBytes();
+        return segments.totals().fileBytes() + journal.fileBytes() + recovery.quarantinedBytes();
     }
 
     @Override
@@ -166,8 +166,8 @@ final class DiskLog implements PartitionLog {
     }
 
     private long segmentBytes() {
-        long configured = Math.min(settings.segmentBytes(), settings.maxTotalBytes() / LEAST_SEGMENTS);
-        return Math.min(maxSegmentBytes, Math.max(SMALLEST_SEGMENT_BYTES, configured));
+        long configured = Math.min(settings.segmentBytes(), settings.maxTotalBytes() / MIN_SEGMENTS);
+        return Math.min(maxSegmentBytes, Math.max(MIN_SEGMENT_BYTES, configured));
     }
 
     private long idleTailBytes() {

@@ -59,7 +59,7 @@ final class PartitionRecovery {
     private final Set<Path> copied = new HashSet<>();
 
     private long lost;
-    private long asideBytes;
+    private long quarantinedBytes;
     private @Nullable String problem;
 
     PartitionRecovery(PartitionDirectory directory, UnreadablePages unreadable, InstantSource clock) {
@@ -69,8 +69,8 @@ final class PartitionRecovery {
         salvage = new SegmentSalvage(directory, unreadable, clock);
     }
 
-    long asideBytes() {
-        return asideBytes;
+    long quarantinedBytes() {
+        return quarantinedBytes;
     }
 
     /** The number of messages found to be lost so far. */
@@ -127,7 +127,7 @@ final class PartitionRecovery {
 
     /** Opens all segments, and marks missing records as settled. */
     void open(Segments segments) {
-        asideBytes = directory.asideBytes();
+        quarantinedBytes = directory.quarantinedBytes();
         Map.Entry<Long, SegmentFile> last = directory.segments().lastEntry();
         if (last == null && !journalDamaged) {
             passOverJournalGaps();
@@ -331,8 +331,8 @@ final class PartitionRecovery {
     }
 
     private void quarantine(String what, Path damaged) {
-        Path aside = directory.keepAside(damaged, clock.millis());
-        asideBytes = directory.asideBytes();
+        Path aside = directory.quarantine(damaged, clock.millis());
+        quarantinedBytes = directory.quarantinedBytes();
         report(what + "; the file is kept as " + aside.getFileName());
     }
 

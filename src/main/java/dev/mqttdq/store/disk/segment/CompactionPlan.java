@@ -61,10 +61,10 @@ public final class CompactionPlan {
      * Chooses the segments whose compaction frees the most space.
      *
      * @param fills all sealed segments, in order
-     * @param mostBytes the most to write in one step, unless a single segment exceeds it
+     * @param maxBytes the maximum size to write in one step, unless a single segment exceeds it
      * @return null if no compaction is worthwhile
      */
-    public static @Nullable Fill choose(List<Fill> fills, long mostBytes) {
+    public static @Nullable Fill choose(List<Fill> fills, long maxBytes) {
         if (fills.isEmpty()) {
             return null;
         }
@@ -74,7 +74,7 @@ public final class CompactionPlan {
         for (Fill fill : fills) {
             if (!fill.isSparse()) {
                 run = null;
-            } else if (run == null || run.and(fill).rewrittenBytes() > mostBytes) {
+            } else if (run == null || run.and(fill).rewrittenBytes() > maxBytes) {
                 run = fill;
             } else {
                 run = run.and(fill);

@@ -175,7 +175,7 @@ public final class ScannedBlocks {
                 if (header == null) {
                     i++;
                 } else {
-                    i += note(channel, new Found(start + i, header), found);
+                    i += recordBlock(channel, new Found(start + i, header), found);
                 }
             }
             start += i;
@@ -196,7 +196,8 @@ public final class ScannedBlocks {
     }
 
     /** Records a block in the wanted range, and returns how many bytes to skip. */
-    private int note(FileChannel channel, Found block, NavigableMap<Long, List<Found>> found) throws IOException {
+    private int recordBlock(FileChannel channel, Found block, NavigableMap<Long, List<Found>> found)
+            throws IOException {
         Block header = block.header();
         if (header.count() == 0) {
             commitEnds.add(header.firstOffset());

@@ -55,7 +55,7 @@ public final class Segment {
     private long endOffset;
     private long endPosition;
     private long fileBytes;
-    private Totals left = Totals.NONE;
+    private Totals unsettled = Totals.NONE;
     private boolean writable;
     private @Nullable MVStore store;
     private @Nullable MVMap<Long, Block> blocks;
@@ -121,7 +121,7 @@ public final class Segment {
         segment.fileBytes = PartitionDirectory.size(file);
         try {
             if (segment.fileBytes > STORE_HEADER_BYTES) {
-                segment.look();
+                segment.readBounds();
             }
             return segment;
         } catch (RuntimeException e) {
@@ -131,7 +131,7 @@ public final class Segment {
         }
     }
 
-    private void look() {
+    private void readBounds() {
         MVMap<Long, Block> map = map();
         if (isBehind(map.getStore()) || map.isEmpty()) {
             return;
@@ -196,15 +196,15 @@ public final class Segment {
     }
 
     /** Returns the segment's unsettled records, as last counted. */
-    Totals left() {
-        return left;
+    Totals unsettled() {
+        return unsettled;
     }
 
-    void leave(long messages, long bytes) {
+    void setUnsettled(long messages, long bytes) {
         long all = endPosition - startPosition;
         // The size to which the file would shrink without its settled records.
         long share = all == 0 ? fileBytes : (long) ((double) fileBytes * bytes / all);
-        left = new Totals(messages, bytes, fileBytes, share, messages > 0 ? 1 : 0);
+        unsettled = new Totals(messages, bytes, fileBytes, share, messages > 0 ? 1 : 0);
     }
 
     /** Counts the unsettled records, which reads their positions. */
@@ -217,7 +217,7 @@ public final class Segment {
             bytes += position(to) - position(from);
             from = settled.next(to);
         }
-        leave(messages, bytes);
+        setUnsettled(messages, bytes);
     }
 
     @Nullable

@@ -68,19 +68,19 @@ public final class Segments {
      * Takes over the records that only an earlier process's journal holds. They stay there until they are written to a
      * segment.
      */
-    public void adopt(Block left) {
+    public void adopt(Block inherited) {
         journal.inheritBatches();
-        adopt(holdJournalOnly(left));
+        adopt(holdJournalOnly(inherited));
     }
 
     private void add(Segment segment) {
         segments.put(segment.firstOffset(), segment);
-        totals = totals.plus(segment.left());
+        totals = totals.plus(segment.unsettled());
     }
 
     private void remove(Segment segment) {
         segments.remove(segment.firstOffset());
-        totals = totals.minus(segment.left());
+        totals = totals.minus(segment.unsettled());
         readers.remove(segment);
         lastRead = null;
         if (segment.equals(tail)) {
@@ -89,10 +89,10 @@ public final class Segments {
     }
 
     /** Updates the unsettled totals and the file size of a segment. */
-    private void change(Segment segment, long messages, long bytes) {
-        Totals before = segment.left();
-        segment.leave(before.messages() + messages, before.bytes() + bytes);
-        totals = totals.minus(before).plus(segment.left());
+    private void updateTotals(Segment segment, long messages, long bytes) {
+        Totals before = segment.unsettled();
+        segment.setUnsettled(before.messages() + messages, before.bytes() + bytes);
+        totals = totals.minus(before).plus(segment.unsettled());
     }
 
     /** Replaces a segment, or removes it. Nothing changes if the replacement cannot be read. */
@@ -124,7 +124,7 @@ public final class Segments {
     }
 
     private Fill fill(Segment segment) {
-        return new Fill(segment.firstOffset(), segmentEnd(segment.firstOffset()), segment.left());
+        return new Fill(segment.firstOffset(), segmentEnd(segment.firstOffset()), segment.unsettled());
     }
 
     /** Seals the active segment if it is larger than this and nearly all settled. */
@@ -179,7 +179,7 @@ public final class Segments {
                 offset = settled.next(offset + 1)) {
             bytes += block.record(offset).size();
         }
-        change(entry.getValue(), settled.count(from, end) - (end - from), -bytes);
+        updateTotals(entry.getValue(), settled.count(from, end) - (end - from), -bytes);
     }
 
     public Segment segment(long offset) {
@@ -236,7 +236,7 @@ public final class Segments {
                     target.close();
                 }
             }
-            change(target, messages.size(), Arrays.stream(sizes).sum());
+            updateTotals(target, messages.size(), Arrays.stream(sizes).sum());
             endOffset = target.endOffset();
             return sizes;
         } catch (RuntimeException | OutOfMemoryError e) {
@@ -249,8 +249,8 @@ public final class Segments {
     private void discardSettledJournalOnly(boolean sync) {
         Segment delivered = journalOnly;
         if (delivered == null
-                || delivered.left().messages() > 0
-                || (tail != null && tail.left().messages() > 0)
+                || delivered.unsettled().messages() > 0
+                || (tail != null && tail.unsettled().messages() > 0)
                 || !journal.hasAgingBatches()) {
             return;
         }
@@ -323,13 +323,13 @@ public final class Segments {
         target.append(blocks, sync);
         Totals moved = Totals.NONE;
         if (journalOnly != null) {
-            moved = journalOnly.left();
+            moved = journalOnly.unsettled();
             remove(journalOnly);
             journalOnly = null;
         }
         journal.releaseBatches();
         segments.put(target.firstOffset(), target);
-        change(target, moved.messages(), moved.bytes());
+        updateTotals(target, moved.messages(), moved.bytes());
     }
 
     /** The active segment, or a new one if it would become too large. */
@@ -379,7 +379,7 @@ public final class Segments {
         if (full != null) {
             tail = null;
             full.seal();
-            change(full, 0, 0);
+            updateTotals(full, 0, 0);
         }
     }
 
@@ -439,7 +439,7 @@ public final class Segments {
     }
 
     public void settle(long offset, int bytes) {
-        change(segment(offset), -1, -bytes);
+        updateTotals(segment(offset), -1, -bytes);
     }
 
     public boolean hasConsumed(long idleTailBytes) {
@@ -472,13 +472,14 @@ public final class Segments {
     }
 
     private boolean isConsumed(Segment segment, long idleTailBytes) {
-        return segment.left().messages() == 0
+        return segment.unsettled().messages() == 0
                 && (isComplete(segment) || (segment.equals(tail) && segment.fileBytes() > idleTailBytes));
     }
 
     /** Deletes the leading settled segments, but never the last, whose name records the next offset. */
     public void deleteFirstConsumed() {
-        while (segments.size() > 1 && segments.firstEntry().getValue().left().messages() == 0) {
+        while (segments.size() > 1
+                && segments.firstEntry().getValue().unsettled().messages() == 0) {
             Segment first = segments.firstEntry().getValue();
             remove(first);
             first.delete();

@@ -106,8 +106,8 @@ final class TopicSettings {
         for (Map<String, String> exact : List.of(kind.retention(), SAFE)) {
             exact.forEach((key, wanted) -> require(verdict, key, reported.get(key), wanted, wanted::equals));
         }
-        minimums.forEach((key, least) ->
-                require(verdict, key, reported.get(key), "at least " + least, value -> Long.parseLong(value) >= least));
+        minimums.forEach((key, minimum) -> require(
+                verdict, key, reported.get(key), "at least " + minimum, value -> Long.parseLong(value) >= minimum));
         String flush = reported.get(FLUSH);
         if (fsync && !isLeftToCluster(FLUSH) && !flushInterval(true).equals(flush)) {
             verdict.warnings()
