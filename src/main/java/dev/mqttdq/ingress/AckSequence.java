@@ -87,6 +87,7 @@ final class AckSequence {
         private final Qos qos;
         private final long sinceNanos;
         private Outcome outcome = Outcome.PENDING;
+        /** The ticket of the same QoS 2 message on a later connection. */
         private @Nullable Ticket redelivery;
 
         private Ticket(int packetId, Qos qos, long sinceNanos) {

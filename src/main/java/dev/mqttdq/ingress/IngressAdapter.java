@@ -17,7 +17,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The adapter for a source broker. It connects a {@link SourceSession} to a {@link Receiver}.
+ * Receives messages from a source broker for the inbound flow. It connects a {@link SourceSession} to a
+ * {@link Receiver}.
  *
  * <p>A QoS 1 or 2 message is acknowledged only after it is stored, in the order of arrival. The broker redelivers those
  * that were unacknowledged when the connection closed or the process exited; a QoS 0 message that was not stored by
@@ -61,7 +62,7 @@ public final class IngressAdapter extends SourceAdapter {
         return sessions.session();
     }
 
-    /** Another user has just connected to the source broker. */
+    /** Reports that another connection to the source broker has just succeeded. */
     public void brokerIsReachable() {
         loop.execute(() -> session().brokerIsReachable());
     }
@@ -71,7 +72,7 @@ public final class IngressAdapter extends SourceAdapter {
         return session().waitsForBudget();
     }
 
-    /** Call it before the start. */
+    /** Sets which retained messages are stored and restored. Call it before the start. */
     public void setRetainedPolicy(RetainedReplay.Policy policy) {
         context.retained().setPolicy(policy);
     }

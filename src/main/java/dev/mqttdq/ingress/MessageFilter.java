@@ -42,7 +42,7 @@ final class MessageFilter {
 
     private volatile BooleanSupplier storeQos0 = () -> true;
     private volatile long lastLoopNanos;
-    private volatile boolean spreadsTopics;
+    private volatile boolean warnsOfSparkplug;
 
     MessageFilter(
             LocalSubscription subscription,
@@ -104,14 +104,17 @@ final class MessageFilter {
             enqueued.drop(DropReason.OFFLINE);
             return false;
         }
-        if (spreadsTopics && topic.startsWith(SPARKPLUG)) {
-            spreadsTopics = false;
+        if (warnsOfSparkplug && topic.startsWith(SPARKPLUG)) {
+            warnsOfSparkplug = false;
             monitor.sparkplugReordered(topic);
         }
         return true;
     }
 
-    /** Whatever the subscription has asked for is accepted, under whichever topic the broker delivers it. */
+    /**
+     * Decides on a topic that no configured filter matches. It may match an earlier filter, or the broker may have
+     * rewritten it.
+     */
     private boolean acceptsUnmatched(String topic) {
         Selection wanted = subscription.wanted();
         if (earlierFilters.matches(topic)) {
@@ -139,9 +142,9 @@ final class MessageFilter {
                 DropReason.OFFLINE, topic, "it arrived during the shutdown, behind messages that were not stored yet");
     }
 
-    /** Warns at the first topic that needs order across topics. Call it before the start. */
+    /** Enables a warning at the first Sparkplug topic, which needs order across topics. Call it before the start. */
     void expectSeveralPartitions() {
-        spreadsTopics = true;
+        warnsOfSparkplug = true;
     }
 
     /** Counts a message that a shared connection discarded, and that the broker will not redeliver. */

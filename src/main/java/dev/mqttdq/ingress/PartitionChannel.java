@@ -50,7 +50,7 @@ public final class PartitionChannel extends AbstractMessageChannel {
     }
 
     /**
-     * One for each partition, by index.
+     * Creates a channel for each partition, in the same order.
      *
      * @param streams gives the {@linkplain StreamKeys stream ID} of a partition; null without batching
      */

@@ -145,7 +145,7 @@ final class Receiver implements Intake {
         });
     }
 
-    /** Counts the message, unless it belongs to this service's own monitoring. */
+    /** Returns false for a message of this service's own monitoring, and counts any other. */
     private boolean isApplicationMessage(InboundPublish publish) {
         String topic = publish.topic();
         if (BrokerDropWatch.watches(topic)) {

@@ -43,7 +43,7 @@ final class QueueIntake {
         return new KeyRule(settings.keyExpression(), publisher);
     }
 
-    /** Applies from the next message on. */
+    /** Changes the key expression from the next message on. */
     void reconfigure(MessageQueueSettings settings, Publisher publisher) {
         rule = rule(settings, publisher);
     }

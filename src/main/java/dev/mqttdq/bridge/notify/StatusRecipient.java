@@ -203,9 +203,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
         return successor != null && successor.server().equals(broker.server()) && topic.equals(channel.topic(next));
     }
 
-    /**
-     * Publishes the offline status, or clears the retained status if the next configuration no longer reports here.
-     */
+    /** Publishes the offline status, or clears the retained status if the next configuration no longer reports here. */
     void sendLast(@Nullable Configuration next, Runnable finished) {
         PublishingConnection current = connection;
         connection = null;

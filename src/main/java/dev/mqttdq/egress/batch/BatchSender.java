@@ -33,11 +33,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends the messages of all partitions in compressed batches. A batch is settled when the broker has accepted it or,
  * with {@code batch.receipts}, when the receiver has confirmed it, and never before an earlier batch. After any
- * failure, all unsettled messages are read and packed again; the receiver discards those that it already has.
+ * failure, all unsettled messages are read and packed again; the receiver discards those that it already has. Belongs
+ * to the connector's loop.
  */
 public final class BatchSender extends Sender<BatchDelivery> {
 
-    /** Bounds what a missing receiver costs on the link. */
+    /** Limits the batches that are sent in vain while no receiver responds. */
     private static final int MAX_UNSETTLED = 128;
 
     /** Compressing takes milliseconds, and other connections share the thread. */
@@ -53,7 +54,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
     private final BatchSizeSearch sizes;
     private final @Nullable ReceiptWatch receipts;
 
-    /** A batch in flight is missing here if it has been requeued already. */
+    /** The sent batches, oldest first. A requeued batch is removed even if it is still in flight. */
     private final Deque<BatchDelivery> unsettled = new ArrayDeque<>();
 
     private long resumeAt;
@@ -62,12 +63,13 @@ public final class BatchSender extends Sender<BatchDelivery> {
     private long rewoundAt;
 
     /**
-     * Starts again from one after a gap and grows with each settled batch, because a full receiver discards the excess.
+     * The limit on unsettled batches. It restarts at one after a gap and grows with each settled batch, because a full
+     * receiver discards the excess.
      */
     private int maxUnsettled = MAX_UNSETTLED;
 
     /**
-     * The same for the size of a batch, after the receiver was full. It doubles with each settled batch, before their
+     * The limit on the size of a batch after the receiver was full. It doubles with each settled batch, before their
      * number grows.
      */
     private long maxBytesAfterFull = Long.MAX_VALUE;
@@ -280,7 +282,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
     public boolean recordHangUp(RemoteException reason) {
         BatchDelivery single = unsettled.element();
         StreamCursor.Section section = single.batch().first();
-        // Any other defect is that of all batches.
+        // Batches differ only in size, so any other defect would affect all of them.
         boolean defective = reason.code() == ReasonCodes.PACKET_TOO_LARGE;
         HangUp hangUp = hungUp(new HangUpEvidence.Attempt(
                 section.firstOffset(),

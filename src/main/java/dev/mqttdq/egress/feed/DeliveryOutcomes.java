@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records the outcome of a connector's messages in the store, the dead letters, the counters and the log. Belongs to
- * its loop.
+ * the connector's loop.
  */
 public final class DeliveryOutcomes {
 

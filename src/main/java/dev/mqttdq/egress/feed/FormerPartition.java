@@ -35,7 +35,7 @@ public final class FormerPartition {
     private static final int PAGE_MESSAGES = 1_000;
     private static final long PAGE_BYTES = 1 << 20;
 
-    /** With more topics, later partitions keep waiting entirely. */
+    /** A partition with more topics than this is not listed, so all topics of later partitions wait. */
     private static final int MAX_TOPICS = 50_000;
 
     private final PartitionQueue queue;

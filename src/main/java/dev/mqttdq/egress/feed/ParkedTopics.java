@@ -45,7 +45,7 @@ final class ParkedTopics {
     /** With this many messages parked, a topic parks at most one batch and defers the rest. */
     private static final int DEFER_BATCHES_FROM = 20_000;
 
-    /** With this many, it parks one message. That leaves room for the first messages of further topics. */
+    /** With this many messages parked, a topic parks only one, which leaves room for further topics. */
     private static final int DEFER_ALL_FROM = 25_000;
 
     private static final long NOT_DEFERRED = Long.MAX_VALUE;

@@ -34,16 +34,19 @@ import org.springframework.util.Assert;
  *
  * <p>{@link ReadAheadMemory} bounds what is read. A poll and a re-read can overlap, and each may exceed the bound by
  * one message. Belongs to the connector's loop.
+ *
+ * <p>A message is read ahead, then in flight, and then settled or <em>parked</em> for a retry. A <em>suspect</em> was
+ * in flight when the connection closed, and is next sent alone. A close during that attempt is a {@link HangUp}.
  */
 public final class PartitionFeed {
 
     /** Reading stops while this many messages are parked. Deferred messages do not count. */
     private static final int MAX_PARKED = 50_000;
 
-    /** Reading also stops when delivered and deferred messages have alternated this often. */
+    /** Reading also stops when deferred messages leave this many gaps in the settled offsets, which take memory. */
     private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps();
 
-    /** The status names one topic. Any beyond these is reported again at its next retry. */
+    /** Limits the tracked topics. The status names only one, and each retry reports its topic again. */
     private static final int MAX_REJECTIONS = 32;
 
     /** @param problem null until a retry is rejected too, because a single rejection may be a brief overload */
@@ -56,34 +59,33 @@ public final class PartitionFeed {
     private final Supplier<BridgeSettings> settings;
     private final ReadAheadMemory memory;
     private final ParkedTopics parked;
+
+    // The state that survives a rewind.
     private final AttemptHistory attempts = new AttemptHistory();
-    private final Deque<StoredMessage> readAhead = new ArrayDeque<>();
-
-    /** The offsets, in the order of sending. */
-    final Set<Long> inflight = new LinkedHashSet<>();
-
-    /** Acknowledged offsets that have not been reported to the store yet. */
-    private final List<Long> published = new ArrayList<>();
-
-    /** The weight of each message whose dead letter is being written, by offset. These survive a rewind. */
+    /** The weight of each message whose dead letter is being written, by offset. */
     private final Map<Long, Integer> deadLettering = new HashMap<>();
-
-    /** The topics that the remote has rejected. These survive a rewind. */
+    /** The topics that the remote has rejected. */
     private final Map<String, Rejection> rejections = new LinkedHashMap<>();
 
-    /** The last message that has left the read-ahead since the rewind. */
-    private long lastOffset = -1;
-
+    private List<FormerPartition> predecessors = List.of();
     /**
      * True from a rewind with messages until the next read. The store counts them as dispatched until it has rewound.
      */
     private boolean requeued;
+    /** Increases with each rewind, so that the results of earlier reads are ignored. */
+    private int generation;
 
-    private List<FormerPartition> predecessors = List.of();
+    // The state that a rewind resets.
+    private final Deque<StoredMessage> readAhead = new ArrayDeque<>();
+    /** The offsets of the messages in flight, in the order of sending. */
+    final Set<Long> inflight = new LinkedHashSet<>();
+    /** Acknowledged offsets that have not been reported to the store yet. */
+    private final List<Long> published = new ArrayList<>();
+    /** The last message that has left the read-ahead since the rewind. */
+    private long lastOffset = -1;
 
     private boolean polling;
     private boolean recalling;
-    private int generation;
 
     /** @param wakeUp runs on the loop when there is something new to send */
     public PartitionFeed(
@@ -125,7 +127,7 @@ public final class PartitionFeed {
                 && isHeldBack(readAhead.element().message().topic());
     }
 
-    /** Messages read but not sent. */
+    /** The number of messages that are read but not sent. */
     int backlog() {
         return readAhead.size() + parked.size();
     }
@@ -147,7 +149,7 @@ public final class PartitionFeed {
                         && (stored.buffered() > stored.deferred() || (requeued && stored.dispatched() > 0)));
     }
 
-    /** Whether every message within reach is parked. */
+    /** Whether nothing can be sent: all messages are parked, or so many that reading has stopped. */
     public boolean isExhausted() {
         PartitionSnapshot stored = queue.snapshot();
         long heldBack = parked.waiting() + stored.deferred();
@@ -159,7 +161,10 @@ public final class PartitionFeed {
         return parked.waiting() >= MAX_PARKED || (stored.deferred() > 0 && stored.gaps() >= MAX_GAPS);
     }
 
-    /** The change may have corrected the cause of a rejection, or shortened {@code topic_interval_ms}. */
+    /**
+     * Ends all delays, because new settings may have corrected the cause of a rejection, or shortened
+     * {@code topic_interval_ms}.
+     */
     public void settingsChanged() {
         rejections.clear();
         attempts.endBackOffs(loop.nanoTime());
@@ -242,12 +247,12 @@ public final class PartitionFeed {
         return message;
     }
 
-    /** Null unless the message's topic has hung up, and the remote has not responded to it since. */
+    /** The last hang-up on the message's topic; null if there was none, or the remote has responded since. */
     public @Nullable HangUp hangUp(StoredMessage message) {
         return attempts.hangUps().get(message.message().topic());
     }
 
-    /** Call it before the message's delivery completes. */
+    /** Records a hang-up on the message's topic. Call it before the message's delivery completes. */
     public void hungUp(StoredMessage message, HangUp hangUp) {
         attempts.hangUps().put(message.message().topic(), hangUp);
         parked.endSlot(message.message().topic());
@@ -300,7 +305,7 @@ public final class PartitionFeed {
         return queue.snapshot().firstOffset() > offset;
     }
 
-    /** Has the messages now in flight sent one at a time on the next connection. */
+    /** Makes suspects of the messages in flight, so that the next connection sends them one at a time. */
     public void suspectInflight() {
         inflight.forEach(attempts::suspect);
     }
@@ -344,7 +349,7 @@ public final class PartitionFeed {
         }
     }
 
-    /** Null unless the remote keeps rejecting a topic. */
+    /** The problem of a topic that the remote keeps rejecting; null if there is none. */
     public @Nullable DeliveryProblem rejection() {
         for (Rejection rejection : rejections.values()) {
             if (rejection.problem != null) {
@@ -359,7 +364,7 @@ public final class PartitionFeed {
         parked.startInterval(message, loop.nanoTime());
     }
 
-    /** Settles a message; a published one with the next {@link #recordPublished}. */
+    /** Settles a message. The store learns of a published one only at the next {@link #recordPublished}. */
     void settle(StoredMessage message, Settlement settlement) {
         memory.release(weight(message));
         if (settlement.equals(Settlement.PUBLISHED)) {
@@ -450,12 +455,12 @@ public final class PartitionFeed {
         memory.clear();
     }
 
-    /** Whether it holds shared memory that another partition is waiting for. */
+    /** Whether this feed holds shared memory that another partition is waiting for. */
     public boolean blocksOthers() {
         return memory.blocksOthers();
     }
 
-    /** Whether it needs a settlement before it can offer some of its messages. */
+    /** Whether this feed needs a settlement before it can offer some of its messages. */
     public boolean awaitsSettlement() {
         return parked.waiting() > 0 || isOutOfMemory() || blocksOthers();
     }

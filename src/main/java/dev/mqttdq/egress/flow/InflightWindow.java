@@ -17,16 +17,22 @@ public final class InflightWindow {
     private static final long PERIOD = Duration.ofMillis(50).toNanos();
 
     private final int maxInflight;
+
+    // The limits of the current connection.
     private int receiveMaximum;
     private int maxQos2;
+
+    // The messages in flight.
     private int messages;
     private int qos2;
     private int writtenQos0;
+
+    // The recent throughput, which sizes the read-ahead.
     private long periodStart;
     private int completedInPeriod;
     private int completedInLastPeriod;
 
-    /** @param maxInflight 0 leaves the window to the link */
+    /** @param maxInflight 0 for no limit besides the remote's */
     public InflightWindow(int maxInflight) {
         this.maxInflight = maxInflight == 0 ? Integer.MAX_VALUE : maxInflight;
     }
@@ -77,7 +83,7 @@ public final class InflightWindow {
         return Math.min(maxInflight, receiveMaximum);
     }
 
-    /** Whose limit a full window has reached. */
+    /** Whether a full window has reached the remote's limit or the configured one. */
     public Bottleneck limit() {
         return messages - writtenQos0 >= receiveMaximum || qos2 >= maxQos2
                 ? Bottleneck.RECEIVE_MAXIMUM

@@ -16,7 +16,7 @@ final class Arrivals {
     private static final int MAX_BATCH_BYTES = 256 * 1024;
 
     private final Consumer<List<InboundPublish>> listener;
-    /** Identifiers of QoS 2 whose message is not acknowledged yet. */
+    /** The QoS 2 packet IDs for which no PUBREC has been sent yet. */
     private final BitSet unacknowledged = new BitSet();
     /** The QoS 2 packet IDs between our PUBREC and the PUBREL. A PUBLISH with such an ID is a duplicate. */
     private final BitSet unreleased = new BitSet();
@@ -28,10 +28,7 @@ final class Arrivals {
         this.listener = listener;
     }
 
-    /**
-     * Takes a message; returns false for one that is acknowledged already, whose PUBREC the broker seems to have
-     * missed.
-     */
+    /** Adds a message, unless it is a duplicate. Returns false if the broker needs its PUBREC again. */
     boolean add(InboundPublish publish) {
         if (publish.qos() == Qos.EXACTLY_ONCE) {
             if (unreleased.get(publish.packetId())) {
@@ -64,13 +61,13 @@ final class Arrivals {
         return true;
     }
 
-    /** PUBREC leaves. */
+    /** Records that the PUBREC is sent. */
     void acknowledged(int packetId) {
         unacknowledged.clear(packetId);
         unreleased.set(packetId);
     }
 
-    /** PUBREL came: from now on the identifier stands for another message. */
+    /** Records the PUBREL, after which the broker may reuse the packet ID. */
     void released(int packetId) {
         unreleased.clear(packetId);
     }

@@ -97,7 +97,7 @@ final class ConnectAttempt {
         return pipeline;
     }
 
-    /** The check that receives all messages while it runs; null at other times. */
+    /** The running or failed check, which receives all messages; otherwise null. */
     @Nullable
     MarkerCheck sessionCheck() {
         return sessionCheck;

@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Passes incoming messages on in batches, and stops reading while the {@link ReceiveBudget} is exhausted. Belongs to
- * the connection's I/O thread.
+ * Passes incoming messages on in batches, and stops reading while the {@link ReceiveBudget} is exhausted or the
+ * {@link ReadPacer} asks for a pause. Belongs to the connection's I/O thread.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class InboundHandler extends SimpleChannelInboundHandler<Object> {
@@ -55,6 +55,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
     @Override
     protected void channelRead0(ChannelHandlerContext ctx, Object packet) throws IOException {
         if (packet instanceof InboundPublish skipped) {
+            // The frame decoder sends this in place of a PUBLISH that is too large or invalid.
             receive(skipped);
         } else if (packet instanceof MqttPublishMessage publish) {
             // Reconnecting resets the broker's aliases, so it redelivers the message with its topic.
@@ -138,7 +139,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
         return budget.isShut() || (hasDelivered && budget.isFull());
     }
 
-    /** Thread-safe. */
+    /** Whether every message read so far has been passed on. Thread-safe. */
     boolean isCaughtUp() {
         return !batchOpen;
     }

@@ -53,7 +53,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
     private final TransferProgress progress;
-    // Not Netty's IntObjectHashMap: with consecutive packet IDs, each removal would scan the whole window.
+    // Netty's IntObjectHashMap would scan the whole window at each removal, because packet IDs are consecutive.
     private final Map<Integer, Request> requests = new HashMap<>();
 
     private final Deque<Qos0Write> unconfirmed = new ArrayDeque<>();
@@ -61,15 +61,20 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private final ConfirmationSchedule schedule = new ConfirmationSchedule();
     final Qos0Confirmer confirmer = new Qos0Confirmer();
 
-    private boolean confirmationPaused;
+    // The packets that are being written.
     private TopicAliases aliases = new TopicAliases(0, 0);
     private int lastPacketId;
     private int unwrittenReplies;
     private boolean flushScheduled;
     private long lastPacketNanos;
+    private boolean confirmationPaused;
+
+    // Byte positions in the outgoing stream: its end, the end of the last request, and how far the broker has read.
     private long written;
     private long lastRequestEnd;
     private long confirmed;
+
+    // The results of the last progress sample.
     private long confirmedAtLastSample;
     private boolean inTransit;
     private volatile boolean transferring;
@@ -112,7 +117,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         };
     }
 
-    /** @param timedOut whether this side has given up */
+    /** @param timedOut whether this client closes the connection because of a timeout */
     void closing(boolean timedOut) {
         if (!unconfirmed.isEmpty()) {
             confirmer.closedUnconfirmed(timedOut);
@@ -188,7 +193,8 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * The only other request without an effect. A response that overtakes a ping shows that the broker ignores pings.
+     * Sends the only request besides a ping that has no effect. If its response overtakes that of a ping, the broker
+     * ignores pings.
      */
     private void unsubscribeFromNothing() {
         long start = written;
@@ -285,7 +291,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         confirmQos0AtIntervals();
     }
 
-    /** Sends a reply that the protocol requires. Bounded, because the broker controls how many there are. */
+    /**
+     * Sends a reply that the protocol requires. Unwritten replies are limited, because the broker can request any
+     * number.
+     */
     void reply(MqttMessageType type, int packetId) throws IOException {
         if (++unwrittenReplies > PACKET_IDS) {
             throw new IOException("the broker is not reading acknowledgements");

@@ -32,7 +32,7 @@ public final class PublishWindow {
         }
     }
 
-    /** Lets small messages share a timer. */
+    /** Unused byte rate accumulates for this long, so that not every small message needs a timer. */
     private static final long BYTE_BURST = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static final long HOLD_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -49,15 +49,19 @@ public final class PublishWindow {
 
     private final Deque<Runnable> requests = new ArrayDeque<>();
 
+    // The messages in flight. The unacknowledged ones are those with QoS 1 or 2.
     private int inflight;
     private int unacknowledged;
-    private BooleanSupplier held = () -> false;
     private long unacknowledgedBytes;
+    private int qos2;
+    /** Whether the last message sent must stay alone in flight. */
+    private boolean exclusive;
+
+    // The reasons to wait although the window has room.
+    private BooleanSupplier held = () -> false;
     /** When the byte rate allows the next message. */
     private long bytesDueAt;
 
-    private int qos2;
-    private boolean exclusive;
     private volatile boolean rateLimited;
 
     /**
@@ -98,8 +102,8 @@ public final class PublishWindow {
 
     /**
      * Sends a SUBSCRIBE or UNSUBSCRIBE once the messages in flight are acknowledged, and ahead of the waiting ones. A
-     * broker may close the connection on either. If both were unanswered, each would keep clearing the other of
-     * suspicion, and neither would ever get through.
+     * broker may close the connection on either. If both were unanswered, the close could not be attributed to one of
+     * them, and both would be retried forever.
      */
     void request(Runnable send) {
         requests.add(send);

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Delivers each message of a queue to one consumer at a time, until one acknowledges it.
  *
- * <p>It reads only as many messages as the consumers have room for, and returns any without a taker to the store at
- * once. Only the offset of a message in flight is kept; each further attempt reads it again.
+ * <p>It reads only as many messages as the consumers have room for, and returns any that no consumer accepts to the
+ * store at once. Only the offset of a message in flight is kept; each further attempt reads it again.
  *
  * <p>Messages keep their stored order if one consumer acknowledges all of them. A rejected message is offered to each
  * other consumer with room, then delayed, and then alternates with new messages. It therefore blocks no others unless
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * failure is a rejection, or a disconnect while it was the consumer's oldest message; prefetched messages do not count.
  * Failures are counted in memory only. A hung consumer delays the counting of other consumers' failures only briefly.
  *
- * <p>Confined to the queue's loop.
+ * <p>It is running or {@linkplain #pause paused}. Confined to the queue's loop.
  */
 public final class Dispatcher {
 
@@ -78,7 +78,7 @@ public final class Dispatcher {
     private Runnable onDrained = () -> {};
     private Future<?> retryTimer = CompletableFuture.completedFuture(null);
 
-    /** Counted from the start of the process. Any thread may read them. */
+    /** The queue's counters since the start of the process. Any thread may read them. */
     public static final class Counters {
 
         public final LongAdder delivered = new LongAdder();
@@ -88,8 +88,9 @@ public final class Dispatcher {
     }
 
     /**
-     * The loop, clock and random source, and the dead-letter store, which runs a callback once a dead letter is
-     * durable.
+     * The services that the queue provides.
+     *
+     * @param deadLetters stores a dead letter, and runs the callback once that is durable
      */
     public record Context(
             TaskLoop loop,
@@ -152,8 +153,8 @@ public final class Dispatcher {
     }
 
     /**
-     * The message may have crashed its consumer. It keeps its position the first time, and is delayed afterwards so
-     * that it blocks no others.
+     * Requeues a disconnected consumer's oldest message, which may have crashed it. The message keeps its position the
+     * first time, and is delayed afterwards so that it blocks no others.
      */
     private void lost(Consumer consumer, long offset, int attempt) {
         DeliveryState failed = failed(consumer, offset, attempt);
@@ -317,7 +318,7 @@ public final class Dispatcher {
 
     private void dispatch(StoredMessage stored) {
         long offset = stored.offset();
-        // What was delivered before a restart counts as delivered once.
+        // A message that may have been delivered before a restart starts with one attempt.
         DeliveryState before = history.of(offset, context.sent().mayHaveDelivered(stored) ? 1 : 0);
         if (paused) {
             store.release(offset);
@@ -337,7 +338,8 @@ public final class Dispatcher {
     }
 
     /**
-     * Offers a message to each consumer in turn. If none takes it, it is delayed, or stays on disk until one has room.
+     * Offers a message to each consumer with room. If none accepts it, it is delayed, or stays on disk until one has
+     * room.
      */
     private void offer(DeliveryState known, BridgeMessage message) {
         DeliveryState before = known;

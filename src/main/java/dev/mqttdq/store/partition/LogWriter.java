@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
 /**
- * Writes an open partition to its log, and updates content and counters once a write is durable. Owned by the
- * partition's thread.
+ * Writes an open partition to its log, and updates content and counters once a write is durable. A write is a batch of
+ * messages, or a <em>checkpoint</em> of the settled offsets. Owned by the partition's thread.
  */
 final class LogWriter {
 
     private static final Duration CHECKPOINT_DELAY = Duration.ofMillis(50);
 
-    /** Applies if the partition has only grown. */
+    /** The delay of a checkpoint that has no new settlements, and only records the end offset. */
     private static final Duration GROWTH_CHECKPOINT_DELAY = Duration.ofSeconds(1);
 
     private static final int CHECKPOINT_BYTES_PER_DELAY = 64 * 1024;

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * enforces the limits, checkpoints settlements and reclaims space. Readers are served while a write is in flight. Each
  * step retries with its own back-off, so that a full disk can still be drained.
  *
- * <p>Owned by the partition's thread. Any thread may call {@link #snapshot} and {@link #opened}.
+ * <p>{@link PartitionState} lists its states. Owned by the partition's thread. Any thread may call {@link #snapshot}
+ * and {@link #opened}.
  */
 final class PartitionWorker {
 
@@ -35,7 +36,7 @@ final class PartitionWorker {
     private final RetriedStep checkpointing;
     private final RetriedStep compacting;
 
-    /** The snapshot reports the failure of the first that has one. */
+    /** All steps. If several are failing, the snapshot reports the first. */
     private final List<RetriedStep> steps;
 
     private PartitionState state = PartitionState.OPENING;
@@ -173,7 +174,7 @@ final class PartitionWorker {
         if (nanosUntilCheckpoint() <= 0) {
             checkpointing.start(() -> open.checkpoint().thenRun(() -> {
                 checkpointDue = false;
-                // It may have left its fsync to a later checkpoint, and an idle partition has no further round.
+                // The log may have left its fsync to a later checkpoint, and an idle partition has no further round.
                 if (open.log().hasGrown() && !open.log().isCheckpointUrgent()) {
                     scheduleCheckpoint(open.checkpointDelayNanos());
                 }
@@ -235,8 +236,8 @@ final class PartitionWorker {
     }
 
     /**
-     * If it is closing, writes the rest up to the first failure, and closes the log once no write is in flight. Returns
-     * whether it has.
+     * Writes the remaining appends and settlements of a closing partition, up to the first failure. Closes the log once
+     * no write is in flight, and only then returns true.
      */
     boolean finishClosing() {
         if (state != PartitionState.CLOSING) {

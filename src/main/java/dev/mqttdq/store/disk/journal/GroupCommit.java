@@ -17,14 +17,14 @@ import org.slf4j.LoggerFactory;
  * <p>A partition's thread is blocked during its fsync, so the messages that arrive meanwhile are not in the file yet.
  * Publishers also send their next messages just after it. If the device is slow and several partitions are busy, they
  * therefore pause briefly before they form their batches, and the leader waits until all have written. Otherwise two
- * groups would take turns, which doubles the latency. Waiting only affects speed: whether a write is durable is always
- * the caller's own test.
+ * groups would alternate, which doubles the latency. Waiting only affects speed: each caller checks for itself whether
+ * its write is durable.
  */
 final class GroupCommit {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);
 
-    /** Below this, another fsync is cheaper than waiting for other threads. */
+    /** If an fsync is faster than this, a second one is cheaper than waiting for other threads. */
     private static final long SLOW_NANOS = Duration.ofMillis(2).toNanos();
 
     /**
@@ -36,7 +36,9 @@ final class GroupCommit {
 
     private enum State {
         IDLE,
+        /** The leader waits for the expected partitions to write. */
         GATHERING,
+        /** The leader runs the fsync. */
         FLUSHING
     }
 
@@ -54,9 +56,7 @@ final class GroupCommit {
     private long lastFlushNanos;
     private long flushedAtNanos;
 
-    /**
-     * The shorter of the last two. A single long fsync only means that it had to wait for another, or for a processor.
-     */
+    /** The shorter of the last two fsyncs. A single long one may only have waited for another, or for a processor. */
     private long usualFlushNanos;
 
     private volatile @Nullable Thread leader;

@@ -21,7 +21,7 @@ public final class PartitionJournal {
     /** Larger changes of the settled offsets bypass the journal. */
     private static final int MAX_CHECKPOINT_BYTES = 4 * 1024;
 
-    /** With a commit interval, this many settlements may wait for the next fsync. Without, one may. */
+    /** With a commit interval, this many settlements may wait for the next fsync. Otherwise only one may. */
     private static final int MAX_UNSYNCED = 1_000;
 
     private final PartitionDirectory directory;
@@ -47,13 +47,17 @@ public final class PartitionJournal {
     /** The settlements that only the journal holds. */
     private SettledOffsets journaled;
 
+    /** The number of settlements in the journal that wait for an fsync. */
     private long unsyncedCount;
+
     private long unsyncedSinceMillis;
+    /** The partition's end offset at the last checkpoint. */
     private long recordedEnd;
+
     private boolean hasCommitInterval;
 
     /**
-     * @param settled the partition's live view
+     * @param settled the partition's current settled offsets, which the caller updates
      * @param journals joins or creates the journal at its first use; returns null if that is not possible yet
      */
     public PartitionJournal(
@@ -89,7 +93,8 @@ public final class PartitionJournal {
     }
 
     /**
-     * Precedes each append. Recovery can tell a torn write from a loss only if it knows the state before that write.
+     * Saves the state once per process; call it before each append. Recovery can tell a torn write from a loss only if
+     * it knows the state before that write.
      */
     public void prepare(long endOffset, boolean sync) {
         if (!saved) {
@@ -97,7 +102,7 @@ public final class PartitionJournal {
         }
     }
 
-    /** Writes a batch, and the recent settlements with it. False if the journal cannot take it. */
+    /** Writes a batch, and the recent settlements with it. Returns false if the journal is full or unavailable. */
     public boolean append(Block batch, boolean sync) {
         JournalFile.Member member = journal();
         if (member == null) {
@@ -121,7 +126,7 @@ public final class PartitionJournal {
         return journal;
     }
 
-    /** All batches are in a segment now, or settled in the settled store. */
+    /** Frees the batches' pages. Each batch must be in a segment, or settled in the settled store. */
     public void releaseBatches() {
         inheritsBatches = false;
         if (journal != null) {
@@ -129,7 +134,7 @@ public final class PartitionJournal {
         }
     }
 
-    /** Records settlements that are already in the live view. */
+    /** Adds settlements to the next checkpoint. The caller has already added them to the settled offsets. */
     public void settled(long from, long to) {
         recent.add(0, settled.low());
         recent.add(from, to);
@@ -214,7 +219,10 @@ public final class PartitionJournal {
         return journal != null && journal.isUnderPressure();
     }
 
-    /** Whether the batches should move to a segment. Inherited ones do once they force checkpoints past the journal. */
+    /**
+     * Whether the batches should move to a segment. Those of an earlier process should after the first {@link #save}:
+     * they block a new journal, so every checkpoint would go to the settled store.
+     */
     public boolean mustReleaseBatches() {
         return journal == null ? inheritsBatches && saved : journal.isUnderPressure() && journal.mustReleaseBatches();
     }

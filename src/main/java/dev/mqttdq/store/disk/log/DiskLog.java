@@ -28,8 +28,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log in one directory. Writes block the partition's thread and return completed futures. Belongs to the partition's
- * thread.
+ * Stores one partition in a directory: its messages in {@link Segments}, and its small batches and settlements in a
+ * {@link PartitionJournal}. It also decides when to delete or compact segments. Writes block the partition's thread and
+ * return completed futures. Belongs to the partition's thread.
  */
 final class DiskLog implements PartitionLog {
 
@@ -47,12 +48,12 @@ final class DiskLog implements PartitionLog {
     /** A plain bridge is compacted once its settled records take the space of this many segments. */
     private static final int PINNED_SEGMENTS = 2;
 
-    /** The maximum overhead of a batch. */
+    /** The maximum disk space that a batch needs beyond its records. */
     private static final int OVERHEAD_BYTES = 128 * 1024;
 
     /**
-     * Each round through a journal of this size costs a commit of the segment, which writes about eight pages more than
-     * its records.
+     * The maximum size of a journal. Each pass through its ring costs a commit of the segment, which writes about eight
+     * pages more than its records.
      */
     private static final long JOURNAL_BYTES = 512 * 1024;
 
@@ -114,7 +115,7 @@ final class DiskLog implements PartitionLog {
         if (share != null) {
             return share.join(journalBytes(), wakeUp);
         }
-        // A message queue, dead letters, kept copies, or a former partition.
+        // Message queues, dead letters, kept copies and former partitions each have their own journal.
         return new JournalFile(directory.journal(), directory.disk(), journalBytes(), JournalFile.Linger.NONE, clock)
                 .join(0, () -> {});
     }
@@ -277,6 +278,7 @@ final class DiskLog implements PartitionLog {
                 || isErasureDue();
     }
 
+    /** Whether all kept copies are settled, but the active segment or the journal may still contain them. */
     private boolean isErasureDue() {
         return settings.use() == PartitionSettings.Use.KEPT_COPIES
                 && segments.totals().messages() == 0
@@ -314,7 +316,10 @@ final class DiskLog implements PartitionLog {
         }
     }
 
-    /** Even an idle partition must do this, because the others have no shared journal until then. */
+    /**
+     * Saves this partition's part of the shared journal that an earlier process has left. Even an idle partition must
+     * do so, because no new shared journal can be created until then.
+     */
     private void releaseLeftover() {
         if (journal.inheritsBatches()) {
             directory.requireRoom(segments.journalOnlyBytes() + OVERHEAD_BYTES, true);

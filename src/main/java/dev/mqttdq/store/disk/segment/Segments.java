@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * The segments of a partition in order: appends to the last, reads from all, and deletes those that are fully settled.
  *
  * <p>A small batch goes to the {@link PartitionJournal}, and stays in memory until later batches make a commit
- * worthwhile. A segment file therefore gets each block once. Confined to the partition's thread.
+ * worthwhile. A segment file therefore gets each block once. The <em>tail</em> is the active segment, a <em>sealed</em>
+ * one accepts no more appends, and a <em>consumed</em> one is fully settled. Confined to the partition's thread.
  */
 public final class Segments {
 
@@ -200,7 +201,7 @@ public final class Segments {
     public void continueAt(long offset) {
         endOffset = offset;
         if (journalOnly != null && journalOnly.endOffset() < offset) {
-            // A block has no gaps.
+            // A block cannot contain a gap, so the journal's block ends here.
             finishTail();
         }
     }
@@ -297,7 +298,7 @@ public final class Segments {
         return new BlockBuilder(builder.endOffset(), builder.endPosition());
     }
 
-    /** Appends a batch to the journal; null if that cannot take it. */
+    /** Appends a batch to the journal; returns null if the journal is full or unavailable. */
     private @Nullable Segment appendToJournal(
             @Nullable Block open, List<Append> messages, long now, int[] sizes, boolean sync) {
         BlockBuilder builder = open == null ? new BlockBuilder(endOffset, 0) : new BlockBuilder(open);

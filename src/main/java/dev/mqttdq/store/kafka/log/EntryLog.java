@@ -15,7 +15,7 @@ public interface EntryLog {
     /** Reads the committed entries of {@code [from, to)} that still exist. Blocks. */
     void read(long from, long to, Consumer<LogEntry> reader);
 
-    /** The same for a range of about this many bytes, which avoids transferring the records after it. */
+    /** Reads a range of about this many bytes, which avoids transferring the records after it. */
     default void read(long from, long to, long expectedBytes, Consumer<LogEntry> reader) {
         read(from, to, reader);
     }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * them are settled. The log is trimmed only after a checkpoint that no longer needs the start has been committed.
  */
 public final class KafkaLog implements PartitionLog {
-    /** With the next limit, this bounds the replay at a takeover. */
+    /** This limit and {@link #CHECKPOINT_AFTER_ENTRIES} bound how much a new owner has to replay. */
     private static final long CHECKPOINT_AFTER_BYTES = 4 << 20;
 
     private static final int CHECKPOINT_AFTER_ENTRIES = 90;

@@ -12,9 +12,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of a log. It is split into Kafka records within one transaction, so Kafka's size limits can keep their
- * defaults. A record's key has three bytes: the format version, the type, and flags for the first (1) and last (2)
- * piece.
+ * One entry of a {@link KafkaLog}. It is split into Kafka records within one transaction, so Kafka's size limits can
+ * keep their defaults. A record's key has three bytes: the format version, the type, and flags for the first (1) and
+ * last (2) piece.
  *
  * @param from the Kafka offset of the first piece
  * @param to the Kafka offset after the last piece
