@@ -1,12 +1,9 @@
 package dev.mqttdq.lifecycle;
 
-import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.Ownership;
 import java.util.Collection;
 import java.util.List;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,13 +15,11 @@ final class Handovers<M extends Managed<?, ?>> {
     private static final Logger log = LoggerFactory.getLogger(Handovers.class);
 
     private final Ownership ownership;
-    private final Consumer<List<M>> stop;
-    private final Predicate<LogId> isStopping;
+    private final UnitRunner<M> runner;
 
-    Handovers(Ownership ownership, Consumer<List<M>> stop, Predicate<LogId> isStopping) {
+    Handovers(Ownership ownership, UnitRunner<M> runner) {
         this.ownership = ownership;
-        this.stop = stop;
-        this.isStopping = isStopping;
+        this.runner = runner;
     }
 
     void update(Collection<M> units) {
@@ -36,13 +31,15 @@ final class Handovers<M extends Managed<?, ?>> {
         List<M> changed = units.stream()
                 .filter(unit -> !unit.holds(ownership.lease(unit.directory())) || isMisplaced(unit))
                 .toList();
-        stop.accept(changed.stream().filter(Managed::isStarted).toList());
+        List<M> leaving = changed.stream().filter(Managed::isStarted).toList();
+        runner.inParallel(leaving.stream().filter(Managed::isOwned).toList(), Managed::quiesce);
+        runner.stop(leaving);
         changed.forEach(unit -> unit.assign(null));
         if (ownership.isShared()) {
             // Also without a lease: metrics report a unit that has no owner, and must not show a reset.
             units.stream().filter(Managed::runsElsewhere).forEach(Managed::restoreCounters);
         }
-        changed.stream().filter(unit -> !isStopping.test(unit.directory())).forEach(this::assign);
+        changed.stream().filter(unit -> !runner.isStopping(unit.directory())).forEach(this::assign);
     }
 
     private boolean isMisplaced(M unit) {

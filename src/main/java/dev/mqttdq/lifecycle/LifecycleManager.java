@@ -10,8 +10,6 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.loop.ParallelTasks;
-import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.Network;
@@ -29,14 +27,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,25 +51,19 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     private static final Logger log = LoggerFactory.getLogger(LifecycleManager.class);
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(60);
-    private static final int MAX_LOGGED_NAMES = 10;
     private static final Duration COUNTER_INTERVAL = Duration.ofSeconds(1);
-    /** A request that creates a unit waits this long for it to open, so that the response usually shows it running. */
-    private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
 
     private final Kind kind;
     private final ActiveConfiguration configurations;
     private final SessionStore sessions;
     private final Ownership ownership;
     private final EventLoop loop;
-    private final Waiter waiter;
-    private final ParallelTasks parallel;
+    private final UnitRunner<M> runner;
     private final SessionCleanup sessionCleanup;
     private final Handovers<M> handovers;
     private final AtomicBoolean reconcileRequested = new AtomicBoolean();
     private final Times times;
     private final Map<String, M> all = new ConcurrentSkipListMap<>();
-    /** The directories of units that are stopping. */
-    private final Set<LogId> ending = ConcurrentHashMap.newKeySet();
 
     private volatile Configuration followed;
     /** Whether cluster mode is enabled in the last configuration that was applied completely. */
@@ -89,8 +78,6 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     private @Nullable Future<?> next;
     private long nextDueNanos;
-    /** Units whose start has not been logged yet. */
-    private final List<M> started = new ArrayList<>();
 
     /**
      * @param retry the delay before a failed step is retried
@@ -116,10 +103,15 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         this.ownership = ownership;
         this.times = times;
         loop = network.platform().dedicatedLoop(kind.label() + "-manager", nanoTime);
-        waiter = network.platform().waiter();
-        parallel = network.platform().parallel(kind.label() + "-stop");
+        runner = new UnitRunner<>(
+                network.platform().waiter(),
+                network.platform().parallel(kind.label() + "-stop"),
+                times,
+                this::execute,
+                () -> active,
+                () -> reconcileIn(times.retry()));
         sessionCleanup = new SessionCleanup(sessions, new ClientRuntime(loop, network, wallClock));
-        handovers = new Handovers<>(ownership, this::handOver, this::isEnding);
+        handovers = new Handovers<>(ownership, runner);
         sessions.unsubscribeOnlyIf(this::isAgreed);
         sessions.followNodeName(configurations);
         sessions.whenSaveFails(() -> loop.execute(this::scheduleRetry));
@@ -224,7 +216,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     @Override
     public final void awaitStarted() {
-        if (!all.isEmpty() && !hasRun(() -> {}, OPEN_TIMEOUT)) {
+        if (!all.isEmpty() && !hasRun(() -> {}, UnitRunner.OPEN_TIMEOUT)) {
             log.debug("The web server starts while a {} is still opening", kind.label());
         }
     }
@@ -241,11 +233,6 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private void saveCounters() {
         loop.schedule(COUNTER_INTERVAL, this::saveCounters);
         all.values().stream().filter(Managed::isStarted).forEach(Managed::saveCounters);
-    }
-
-    private void handOver(List<M> leaving) {
-        inParallel(leaving.stream().filter(Managed::isOwned).toList(), Managed::quiesce);
-        end(leaving);
     }
 
     /** Opens nothing and connects to no broker until {@link #activate}. The first call must precede {@link #start}. */
@@ -339,11 +326,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             stopDraining();
         }
         end(all.values().stream().filter(Managed::mustStop).toList());
-        List<M> pending =
-                all.values().stream().filter(one -> !one.isReconciled()).toList();
-        waiter.awaitAll(pending.stream().map(this::open).toList(), OPEN_TIMEOUT);
-        pending.forEach(this::startIfOpen);
-        logStarted();
+        runner.start(all.values().stream().filter(one -> !one.isReconciled()).toList());
         boolean complete =
                 tidied && !ownership.isShared() && all.values().stream().allMatch(Managed::isReconciled);
         reconcileIn(complete ? interval() : times.retry());
@@ -387,87 +370,19 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
                 .toList();
     }
 
-    private CompletableFuture<?> open(M one) {
-        try {
-            if (isEnding(one.directory())) {
-                throw new StorageException(StorageException.Kind.LOCKED, "its last run has not ended yet");
-            }
-            CompletableFuture<?> opening = one.begin();
-            if (opening.isDone()) {
-                startIfOpen(one);
-            } else {
-                opening.whenComplete((open, failure) -> execute(() -> {
-                    startIfOpen(one);
-                    logStarted();
-                }));
-            }
-            return opening;
-        } catch (RuntimeException e) {
-            failed(one, e);
-            return CompletableFuture.completedFuture(null);
-        }
-    }
-
-    private void startIfOpen(M one) {
-        if (!active) {
-            return;
-        }
-        try {
-            if (one.startIfOpen()) {
-                started.add(one);
-            }
-        } catch (RuntimeException e) {
-            failed(one, e);
-            reconcileIn(times.retry());
-        }
-    }
-
-    /** Logs one line for any number of units. */
-    private void logStarted() {
-        if (!started.isEmpty()) {
-            String names =
-                    started.stream().limit(MAX_LOGGED_NAMES).map(M::toString).collect(Collectors.joining(", "));
-            log.info(
-                    "started with {} messages on disk: {}{}",
-                    started.stream().mapToLong(one -> one.remains().remaining()).sum(),
-                    names,
-                    started.size() > MAX_LOGGED_NAMES ? " and " + (started.size() - MAX_LOGGED_NAMES) + " others" : "");
-            started.clear();
-        }
-    }
-
-    private void failed(M one, RuntimeException failure) {
-        long seconds = times.retry().toSeconds();
-        if (!(failure instanceof StorageException)) {
-            if (one.failed(failure.toString())) {
-                log.error(
-                        "{}: failed unexpectedly; retrying every {} s. Please report this bug", one, seconds, failure);
-            }
-        } else if (one.failed(String.valueOf(failure.getMessage()))) {
-            log.error("{}: {}; retrying every {} s", one, failure.getMessage(), seconds);
-        }
-    }
-
     /** Stops units in parallel. Their messages stay on disk. */
     protected final void end(Collection<M> ended) {
-        inParallel(ended.stream().filter(one -> ending.add(one.directory())).toList(), one -> {
-            LogId directory = one.directory();
-            try {
-                one.stop(waiter);
-            } finally {
-                ending.remove(directory);
-            }
-        });
+        runner.stop(ended);
     }
 
     /** Whether a previous user of this directory is still stopping. */
     protected final boolean isEnding(LogId directory) {
-        return ending.contains(directory);
+        return runner.isStopping(directory);
     }
 
     /** Runs an action on units in parallel, because each may take seconds. */
     protected final void inParallel(Collection<M> some, Consumer<M> action) {
-        parallel.forEach(some, action, times.stop());
+        runner.inParallel(some, action);
     }
 
     /** Runs a task on the manager's thread. Does nothing before the start or after the stop. */
