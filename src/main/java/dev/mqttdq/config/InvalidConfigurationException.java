@@ -18,4 +18,10 @@ public final class InvalidConfigurationException extends RuntimeException {
     public List<Problem> problems() {
         return problems;
     }
+
+    public static void throwIfAny(List<Problem> problems) {
+        if (!problems.isEmpty()) {
+            throw new InvalidConfigurationException(problems);
+        }
+    }
 }

@@ -65,9 +65,7 @@ public final class Findings {
     }
 
     public void throwIfAny() {
-        if (!problems.isEmpty()) {
-            throw new InvalidConfigurationException(problems.stream().distinct().toList());
-        }
+        InvalidConfigurationException.throwIfAny(problems.stream().distinct().toList());
     }
 
     public static String unknown(String key, Collection<String> known) {

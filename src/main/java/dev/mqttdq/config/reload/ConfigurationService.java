@@ -8,9 +8,6 @@ import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.RuntimeWarnings;
-import dev.mqttdq.config.binding.Findings;
-import dev.mqttdq.config.binding.Settings;
-import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.reload.ConfigurationSource.Version;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.EngineSettings;
@@ -28,14 +25,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
@@ -61,10 +56,11 @@ public final class ConfigurationService
     private static final Duration DEBOUNCE = Duration.ofMillis(200);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-    private static final int POLLS_PER_RETRY = 10;
 
     private final ConfigurationLoader loader;
     private final ConfigurationSource source;
+    private final VersionTracker versions;
+    private final ChangePoller poller;
     private final ScheduledExecutorService thread;
     private final InstantSource clock;
     private final StartupProperties startedWith;
@@ -73,37 +69,11 @@ public final class ConfigurationService
     /** Replaced by the application context, if there is one. */
     private volatile ApplicationEventPublisher events = event -> onApplicationEvent((RefreshEvent) event);
 
-    private volatile String lastRead = "";
     private volatile boolean holdClusterMode;
     private volatile boolean saving;
-    private volatile boolean fileIsEmpty;
     private volatile List<String> unsetVariables = List.of();
     /** Whether cluster mode is active only because of {@link #holdClusterMode}. */
     private volatile boolean clusterModeHeld;
-
-    /** The file's fingerprint at the last poll. Confined to this service's thread. */
-    private String lastPolled = "";
-
-    /**
-     * The fingerprints of the secret files at the last read and at the last poll. Confined to this service's thread.
-     */
-    private Set<String> secretsRead = Set.of();
-
-    private Set<String> secretsPolled = Set.of();
-
-    /**
-     * The active file, which only this service's thread uses. Holds the file's secrets and the names of its variables,
-     * but not their values.
-     */
-    private Map<String, Object> activeFile = Map.of();
-
-    /** The fingerprint of that content; null after a start from the last good version. */
-    private @Nullable String activeFingerprint;
-
-    /** The valid candidate that was last rejected only for its resources. Confined to this service's thread. */
-    private @Nullable Configuration awaitingResources;
-
-    private int pollsSinceRetry;
 
     /**
      * Loads the first configuration.
@@ -114,42 +84,25 @@ public final class ConfigurationService
     public ConfigurationService(ConfigurationLoader loader, ScheduledExecutorService thread, InstantSource clock) {
         this.loader = loader;
         source = loader.source();
+        versions = new VersionTracker(loader, source);
         this.thread = thread;
         this.clock = clock;
         boolean allSourcesRead = loader.isComplete();
         Instant now = clock.instant();
-        Reload first = new Reload(now, Reload.Outcome.APPLIED, List.of());
-        Configuration loaded;
-        Optional<Version> lastGood = lastGood();
-        lastGood.ifPresent(version -> activeFile = version.tree());
-        try {
-            Version newest = readNewest();
-            loaded = newest.load().get();
-            if (lastGood.isPresent() && !activeFile.equals(newest.tree())) {
-                awaitingResources = loaded;
-                rejectIfAny(regressions(lastGood.get(), loaded));
-                awaitingResources = null;
-            }
-            accept(newest, lastRead);
-        } catch (InvalidConfigurationException e) {
-            loaded = fallBack(e);
-            // The operator has changed something since, so the fallback must not remove anything.
-            allSourcesRead = false;
-            first = rejection(now, e);
-            log.error(
-                    "Configuration rejected; starting with the last good one. Fix these problems:\n{}",
-                    Problem.lines(e.problems()));
-        }
-        lastPolled = lastRead;
+        VersionTracker.Start start = versions.start(now);
+        Configuration loaded = start.configuration();
+        poller = new ChangePoller(loader, versions, this::reloadNow, this::reloadIfAvailable);
+        poller.setRetryCandidate(start.awaitingResources());
         startedWith = loader.startupProperties();
         unsetVariables = loader.unsetVariables(loaded);
         String origin = loader.configFile().map(file -> file.path().toString()).orElse("environment");
-        properties = new MqttDqProperties(new ConfigurationState(loaded, 1, origin, now, first));
+        properties = new MqttDqProperties(new ConfigurationState(loaded, 1, origin, now, start.reload()));
         loaded.notices().forEach(Notice::log);
         loaded.notes().forEach(note -> log.info("Note: {}", note));
         properties.updateNameChange(loader.site().change());
         warnings().forEach(log::warn);
-        properties.markComplete(allSourcesRead);
+        // The last good version lacks the operator's latest changes, so it must not cause any removal.
+        properties.markComplete(allSourcesRead && start.reload().outcome() == Reload.Outcome.APPLIED);
     }
 
     /** Call once all beans exist. Before that, Spring delays the refresh event, and listeners are missing. */
@@ -160,45 +113,6 @@ public final class ConfigurationService
                     POLL_INTERVAL.toMillis(),
                     POLL_INTERVAL.toMillis(),
                     TimeUnit.MILLISECONDS);
-        }
-    }
-
-    private Optional<Version> lastGood() {
-        try {
-            return source.lastGood();
-        } catch (InvalidConfigurationException e) {
-            log.warn("Ignoring the last good configuration, which cannot be parsed:\n{}", Problem.lines(e.problems()));
-            return Optional.empty();
-        }
-    }
-
-    /** A restart must not apply what a reload would reject. */
-    private List<Problem> regressions(Version lastGood, Configuration loaded) {
-        try {
-            return loader.resources().introducedAtStart(lastGood.load().get(), loaded);
-        } catch (InvalidConfigurationException e) {
-            log.debug("The last good configuration has become invalid, so it is no alternative", e);
-            return List.of();
-        }
-    }
-
-    private Configuration fallBack(InvalidConfigurationException rejection) {
-        if (loader.requiresValidConfig()) {
-            throw rejection;
-        }
-        try {
-            Version version = source.fallback().orElseThrow(() -> rejection);
-            rejectIfTruncated(version.tree());
-            Configuration loaded = version.load().get();
-            accept(version, null);
-            return loaded;
-        } catch (InvalidConfigurationException e) {
-            if (!e.problems().equals(rejection.problems())) {
-                log.error(
-                        "The last good file is invalid too, with the current properties and variables:\n{}",
-                        Problem.lines(e.problems()));
-            }
-            throw rejection;
         }
     }
 
@@ -276,7 +190,7 @@ public final class ConfigurationService
                     + "' is unlikely to be unique, but topics or client IDs contain it;"
                     + " set MQTT_DQ_NODE_NAME, or the chart's nodeName");
         }
-        if (fileIsEmpty
+        if (versions.isFileEmpty()
                 && active.bridges().isEmpty()
                 && !Path.of(state().source()).startsWith(active.dataDir())) {
             warnings.add(state().source() + ConfigFile.IS_EMPTY);
@@ -294,6 +208,10 @@ public final class ConfigurationService
     /** The variables that the active configuration refers to, and that were not set when it was loaded. */
     List<String> unsetVariables() {
         return unsetVariables;
+    }
+
+    VersionTracker versions() {
+        return versions;
     }
 
     /** The bean that this service fills. */
@@ -375,45 +293,20 @@ public final class ConfigurationService
         return CompletableFuture.supplyAsync(change, thread);
     }
 
-    private Version readNewest() {
-        lastRead = source.fingerprint();
-        secretsRead = loader.secretFingerprints();
-        Version newest = source.newest();
-        rejectIfTruncated(newest.tree());
-        return newest;
-    }
-
-    /** Precedes applying the version, so that a crash cannot bring back an older one. */
-    private void accept(Version version, @Nullable String fingerprint) {
-        version.accept().run();
-        activeFile = version.tree();
-        activeFingerprint = fingerprint;
-        fileIsEmpty = activeFile.isEmpty()
-                && loader.configFile().isPresent()
-                && loader.versions().isEmpty();
-        save();
-    }
-
     /**
      * Runs an action while the resources of a candidate are reserved. Confined to this service's thread.
      *
      * @throws InvalidConfigurationException if one is unavailable
      */
     <T> T withResources(Configuration candidate, Supplier<T> action) {
-        rejectIfAny(loader.resources().introduced(current(), candidate));
+        InvalidConfigurationException.throwIfAny(loader.resources().introduced(current(), candidate));
         try {
-            rejectIfAny(properties.listeners().stream()
+            InvalidConfigurationException.throwIfAny(properties.listeners().stream()
                     .flatMap(listener -> listener.reserve(current(), candidate).stream())
                     .toList());
             return action.get();
         } finally {
             properties.listeners().forEach(ConfigurationListener::release);
-        }
-    }
-
-    private static void rejectIfAny(List<Problem> problems) {
-        if (!problems.isEmpty()) {
-            throw new InvalidConfigurationException(problems);
         }
     }
 
@@ -459,19 +352,19 @@ public final class ConfigurationService
     }
 
     private Reload loadAndApply() {
-        awaitingResources = null;
-        pollsSinceRetry = 0;
+        poller.setRetryCandidate(null);
         Instant now = clock.instant();
         try {
             boolean allSourcesRead = loader.isComplete();
             loader.keepSharedSessions(holdClusterMode && current().cluster().enabled());
-            Version newest = readNewest();
+            Version newest = versions.readNewest();
             Configuration loaded =
                     withRunningEngine(withHeldClusterMode(newest.load().get()));
-            awaitingResources = loaded;
+            poller.setRetryCandidate(loaded);
             Reload reload = withResources(loaded, () -> {
-                awaitingResources = null;
-                accept(newest, lastRead);
+                poller.setRetryCandidate(null);
+                versions.accept(newest);
+                save();
                 unsetVariables = loader.unsetVariables(loaded);
                 return apply(loaded, now);
             });
@@ -482,25 +375,8 @@ public final class ConfigurationService
                     "Configuration rejected; generation {} stays active. Fix these problems:\n{}",
                     state().generation(),
                     Problem.lines(e.problems()));
-            properties.update(state().with(rejection(now, e)));
+            properties.update(state().with(versions.rejection(now, e)));
             return state().lastReload();
-        }
-    }
-
-    private Reload rejection(Instant now, InvalidConfigurationException cause) {
-        Instant copySavedAt =
-                activeFingerprint == null ? source.lastGoodSavedAt().orElse(null) : null;
-        return new Reload(now, Reload.Outcome.REJECTED, cause.problems(), waitingEdits(), copySavedAt);
-    }
-
-    private List<String> waitingEdits() {
-        try {
-            return TreeChanges.edits(
-                    SettingsTree.of(Settings.OF_FILE, activeFile, new Findings()),
-                    SettingsTree.of(Settings.OF_FILE, source.newest().tree(), new Findings()));
-        } catch (InvalidConfigurationException e) {
-            // The file cannot be parsed, which the rejection reports.
-            return List.of();
         }
     }
 
@@ -543,30 +419,15 @@ public final class ConfigurationService
         return failures.isEmpty() ? state().lastReload() : recorded(now, Reload.Outcome.FAILED, List.copyOf(failures));
     }
 
-    /**
-     * Reloads if the content of the file or of a secret file has changed, which covers swapped links, replaced files
-     * and in-place writes. Two consecutive polls must agree, so that a partly written file is skipped. Only on this
-     * service's thread.
-     */
+    /** Reloads if the source has changed. Call it on this service's thread. */
     void pollFile() {
-        // Retries after a failed write.
+        // Repeats a save that has failed.
         save();
         source.poll();
-        String now = fingerprint();
-        Set<String> secrets = loader.secretFingerprints();
-        boolean isStable = now.equals(lastPolled) && secrets.equals(secretsPolled);
-        lastPolled = now;
-        secretsPolled = secrets;
-        // A removed secret file causes no reload, so that replacing a Secret does not disturb the bridges that use it.
-        if (isStable && (!now.equals(lastRead) || !secretsRead.containsAll(secrets))) {
-            reloadNow();
-        } else if (isStable && awaitingResources != null && ++pollsSinceRetry >= POLLS_PER_RETRY) {
-            pollsSinceRetry = 0;
-            reloadIfAvailable(awaitingResources);
-        }
+        poller.poll();
     }
 
-    /** An address or a volume may appear after boot. A failed attempt is not a reload, so it is not reported again. */
+    /** Retries a candidate that lacked resources. A failed attempt is not a reload, so it is not reported again. */
     private void reloadIfAvailable(Configuration candidate) {
         try {
             withResources(candidate, this::reloadNow);
@@ -586,39 +447,5 @@ public final class ConfigurationService
             Problem problem = new Problem("configuration", null, "could not be reloaded: " + name);
             recorded(clock.instant(), Reload.Outcome.REJECTED, List.of(problem));
         }
-    }
-
-    /** The {@linkplain ConfigFile#fingerprint fingerprint} of the file when it was last read, valid or not. */
-    String lastRead() {
-        return lastRead;
-    }
-
-    /** The file's content from which the active configuration was loaded. Confined to this service's thread. */
-    Map<String, Object> activeFile() {
-        return activeFile;
-    }
-
-    /**
-     * Call before a new tree replaces the file's. Confined to this service's thread.
-     *
-     * @throws InvalidConfigurationException if it is empty and the active file is not: a file truncated by a full disk
-     *     or a stalled copy must not stop bridges
-     */
-    void rejectIfTruncated(Map<String, Object> next) {
-        if (next.isEmpty()
-                && !SettingsTree.of(Settings.OF_FILE, activeFile, new Findings())
-                        .isEmpty()) {
-            throw new InvalidConfigurationException(List.of(new Problem(
-                    "bridges", null, "is missing and the file is empty; write 'bridges {}' to remove all bridges")));
-        }
-    }
-
-    String fingerprint() {
-        return source.fingerprint();
-    }
-
-    /** Whether the file has an edit that is rejected or not read yet. Confined to this service's thread. */
-    boolean hasPendingEdit() {
-        return !fingerprint().equals(activeFingerprint);
     }
 }

@@ -122,7 +122,7 @@ public final class ConfigurationWriter {
      * each process, and ignores a rejected edit. Read the tag before the state that it belongs to.
      */
     public String tag() {
-        return tag(service.lastRead());
+        return tag(service.versions().lastRead());
     }
 
     /**
@@ -234,7 +234,7 @@ public final class ConfigurationWriter {
 
     private void check(Optional<String> expected) {
         ConfigurationState state = service.state();
-        String present = tag(service.fingerprint());
+        String present = tag(service.versions().fingerprint());
         boolean isRead = present.equals(tag()) && !state.isRejected();
         expected.filter(tag -> !tag.equals(present) && !(isRead && tag.equals(Long.toString(state.generation()))))
                 .ifPresent(tag -> {
@@ -255,7 +255,7 @@ public final class ConfigurationWriter {
     }
 
     private boolean overwritesEdit() {
-        return service.hasPendingEdit() && obstacle().isEmpty();
+        return service.versions().hasPendingEdit() && obstacle().isEmpty();
     }
 
     private String tag(String fingerprint) {
@@ -279,7 +279,7 @@ public final class ConfigurationWriter {
         }
         boolean wasShown = tree.keySet().removeAll(SHOWN_ONLY);
         isVerbatim &= !wasShown;
-        service.rejectIfTruncated(tree);
+        service.versions().rejectIfTruncated(tree);
         Findings findings = new Findings();
         Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, tree, findings);
         if (mode == Mode.REPLACE) {
@@ -287,7 +287,7 @@ public final class ConfigurationWriter {
             loader.load(tree);
         }
         findings.throwIfAny();
-        PresentValues values = new PresentValues(service.activeFile(), service.current());
+        PresentValues values = new PresentValues(service.versions().activeFile(), service.current());
         Map<String, Object> wanted = values.complete(tree, mode);
         Configuration expected = loader.load(wanted);
         values.checkPasswords(given, wanted, expected, loader::resolve);
@@ -361,7 +361,7 @@ public final class ConfigurationWriter {
                             + " that is not in effect, with any changes to users and passwords"));
         }
         List<String> removed = TreeChanges.removed(
-                settingsOf(service.activeFile()), settingsOf(ConfigFileFormats.parse(name(), candidate)));
+                settingsOf(service.versions().activeFile()), settingsOf(ConfigFileFormats.parse(name(), candidate)));
         AccessChanges access = AccessChanges.between(
                 service.current().queues().listener(), next.queues().listener());
         return service.withResources(

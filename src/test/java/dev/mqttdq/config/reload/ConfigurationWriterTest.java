@@ -225,7 +225,7 @@ class ConfigurationWriterTest {
         }
         assertThat(fixture.service.reload().join().outcome()).as(kind).isEqualTo(Reload.Outcome.REJECTED);
 
-        String edit = fixture.service.fingerprint();
+        String edit = fixture.service.versions().fingerprint();
         String form = "{generation: 1, remotes: {q: {server: h}}, bridges: {}}";
 
         assertThatThrownBy(() -> fixture.writer.write(form, Optional.of(fixture.writer.tag())))
@@ -233,7 +233,7 @@ class ConfigurationWriterTest {
                 .hasMessageContaining("Fix the problems");
         assertThatThrownBy(() -> fixture.writer.write("remotes.q.server = h", Optional.empty()))
                 .isInstanceOf(ConfigurationWriter.NotWritableException.class);
-        assertThat(fixture.service.fingerprint()).isEqualTo(edit);
+        assertThat(fixture.service.versions().fingerprint()).isEqualTo(edit);
         assertThat(fixture.service.current()).isEqualTo(before);
         assertThat(fixture.service.warnings()).anyMatch(warning -> warning.contains("users and passwords"));
     }
