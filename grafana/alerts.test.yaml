@@ -537,7 +537,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
-              summary: The queue listener of a is down
+              summary: The listener of a is down
               description: Check the log for a port conflict or an invalid SSL bundle. The listener retries every 5 s.
               runbook: docs/operations/alerts.md#mqttdqlistenerdown
       - eval_time: 20m
@@ -545,7 +545,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: b}
             exp_annotations:
-              summary: The queue listener of b has many authentication failures
+              summary: The listener of b has many authentication failures
               description: The log names the clients. Correct their passwords, or block brute-force attempts.
               runbook: docs/operations/alerts.md#mqttdqlistenerrefuseslogins
       - eval_time: 20m
@@ -553,7 +553,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: b}
             exp_annotations:
-              summary: The queue listener of b has reached its connection limit
+              summary: The listener of b has reached its connection limit
               description: Find the source of the connections, or add an instance.
               runbook: docs/operations/alerts.md#mqttdqlistenerfull
 

@@ -316,7 +316,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The queue listener of {{ $labels.instance }} is down
+          summary: The listener of {{ $labels.instance }} is down
           description: Check the log for a port conflict or an invalid SSL bundle. The listener retries every 5 s.
           runbook: docs/operations/alerts.md#mqttdqlistenerdown
 
@@ -326,7 +326,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The queue listener of {{ $labels.instance }} has many authentication failures
+          summary: The listener of {{ $labels.instance }} has many authentication failures
           description: The log names the clients. Correct their passwords, or block brute-force attempts.
           runbook: docs/operations/alerts.md#mqttdqlistenerrefuseslogins
 
@@ -335,7 +335,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The queue listener of {{ $labels.instance }} has reached its connection limit
+          summary: The listener of {{ $labels.instance }} has reached its connection limit
           description: Find the source of the connections, or add an instance.
           runbook: docs/operations/alerts.md#mqttdqlistenerfull
 

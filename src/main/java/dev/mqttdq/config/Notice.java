@@ -1,5 +1,6 @@
 package dev.mqttdq.config;
 
+import dev.mqttdq.config.value.DisplayKeys;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
@@ -10,6 +11,10 @@ import org.slf4j.event.Level;
  * @param text one line that begins with the key
  */
 public record Notice(Level level, String text) {
+
+    public Notice {
+        text = DisplayKeys.shorten(text);
+    }
 
     public void log() {
         LoggerFactory.getLogger(Notice.class).atLevel(level).log(text);

@@ -1,5 +1,6 @@
 package dev.mqttdq.config;
 
+import dev.mqttdq.config.value.DisplayKeys;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,6 @@ public record Problem(String key, @Nullable String value, String allowed) {
 
     @Override
     public String toString() {
-        return key + ": " + allowed + (value == null ? "" : ", not '" + value + "'");
+        return DisplayKeys.shorten(key) + ": " + allowed + (value == null ? "" : ", not '" + value + "'");
     }
 }

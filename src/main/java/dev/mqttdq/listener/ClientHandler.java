@@ -92,7 +92,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        log.debug("Queue listener: {} connected from {}", name, channel.remoteAddress());
+        log.debug("Listener: {} connected from {}", name, channel.remoteAddress());
         session.connected(this);
         if (name.username() != null) {
             context.logins().connected(name.username());
@@ -302,7 +302,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
             return;
         }
         end(true);
-        log.debug("Queue listener: disconnected {}: {}", name, reason);
+        log.debug("Listener: disconnected {}: {}", name, reason);
         if (mqtt5) {
             context.end(
                     channel,

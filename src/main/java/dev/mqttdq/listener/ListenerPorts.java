@@ -183,7 +183,7 @@ final class ListenerPorts {
         socket.serve(tls, endpoint.webSocket());
         if (!state.ports.containsKey(endpoint)) {
             log.info(
-                    "Queue listener: listening on port {}{}{}",
+                    "Listener: listening on port {}{}{}",
                     socket.port(),
                     endpoint.webSocket() ? " for WebSocket" : "",
                     endpoint.tls() ? " with TLS" : "");
@@ -216,7 +216,7 @@ final class ListenerPorts {
     private static void closeAll(Map<Address, ListenerSocket> sockets, Disconnect reason) {
         sockets.forEach((address, socket) -> {
             socket.close(reason);
-            log.info("Queue listener: closed port {}", address.port);
+            log.info("Listener: closed port {}", address.port);
         });
     }
 }

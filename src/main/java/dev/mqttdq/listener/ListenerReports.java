@@ -67,7 +67,7 @@ final class ListenerReports {
         repeated(line).warn(suppressed -> {
             Object[] printable =
                     Stream.of(others).map(String::valueOf).map(Printable::of).toArray();
-            log.warn("Queue listener: {}{}", line.formatted(printable), RepeatedWarning.suppressed(suppressed));
+            log.warn("Listener: {}{}", line.formatted(printable), RepeatedWarning.suppressed(suppressed));
         });
     }
 
@@ -163,7 +163,7 @@ final class ListenerReports {
         } else if (!(failure instanceof IOException)) {
             repeated("bug")
                     .warn(suppressed -> log.error(
-                            "Queue listener: unexpected failure of the connection of {}; please report this bug",
+                            "Listener: unexpected failure of the connection of {}; please report this bug",
                             Printable.of(client.toString()),
                             ClientErrors.withoutMessage(failure)));
         }

@@ -68,7 +68,7 @@ final class PacketIds {
         } catch (StorageException e) {
             // Consumers must be able to empty a full disk.
             log.warn(
-                    "Queue listener: cannot store its range of packet IDs: {}; the next start may use the same",
+                    "Listener: cannot store its range of packet IDs: {}; the next start may use the same",
                     e.getMessage());
         }
         return range;

@@ -322,7 +322,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
         context.routing()
                 .reportPort(
                         listen && problems.isEmpty(),
-                        wanted.enabled() == Switch.OFF ? "queues.listener.enabled is false" : problem);
+                        wanted.enabled() == Switch.OFF ? "listener.enabled is false" : problem);
         begun = true;
     }
 
@@ -342,7 +342,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
 
     private void cannotOpen(String what, EventLoop running) {
         if (!what.equals(problem)) {
-            log.error("Queue listener: {}; retrying every {} s", what, BackOff.STEADY.toSeconds());
+            log.error("Listener: {}; retrying every {} s", what, BackOff.STEADY.toSeconds());
         }
         problem = what;
         retry = running.schedule(BackOff.STEADY, () -> follow(running));
@@ -359,7 +359,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
         }
         try {
             if (!running.executeAndWait(() -> ports.close(Disconnect.SERVER_SHUTTING_DOWN), STOP_LIMIT)) {
-                log.warn("Queue listener: shutdown timed out after {} s", STOP_LIMIT.toSeconds());
+                log.warn("Listener: shutdown timed out after {} s", STOP_LIMIT.toSeconds());
             }
             endSessions();
         } catch (InterruptedException e) {
@@ -387,7 +387,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
         });
         if (!io.await(stored, STORE_GRACE)) {
             stored.cancel(false);
-            log.warn("Queue listener: stopping with published messages that are neither stored nor acknowledged");
+            log.warn("Listener: stopping with published messages that are neither stored nor acknowledged");
         }
         io.executeAndWait(
                 () -> {

@@ -242,8 +242,8 @@ class MessageQueuesConfigurationTest {
         assertThat(loaded.queues().listener().users()).containsKey("worker");
         assertThat(loaded.notices())
                 .extracting(Notice::text)
-                .containsExactly("queues.listener.users.worker names the environment variable EMQXDQ_WORKER,"
-                        + " which is not set");
+                .containsExactly(
+                        "listener.users.worker names the environment variable EMQXDQ_WORKER," + " which is not set");
     }
 
     @ParameterizedTest
@@ -259,17 +259,17 @@ class MessageQueuesConfigurationTest {
                 "auto_create { regular = 3, lastvalue = false } | queues.auto_create.regular: must be true or false",
                 "auto_create.lastvalue.topic_filter = a      | queues.auto_create.lastvalue.topic_filter: unknown key",
                 "auto_create.last = false                    | queues.auto_create.last: unknown key",
-                "listener = 3                                | queues.listener: must be a map",
-                "listener.port = 65536                       | queues.listener.port: must be an integer from 0 to 65535",
-                "listener.users.bob = hunter2                | queues.listener.users.bob: must be a hashed password",
-                "listener.users.bob = \"{md5}hunter2\"       | queues.listener.users.bob: must be a hashed password",
-                "listener.users.bob = \"{bcrypt}hunter2\"    | queues.listener.users.bob: must be a hashed password",
-                "listener.users.bob = \"{argon2}$argon2id$\" | queues.listener.users.bob: must be a hashed password",
-                "listener.users.bob = \"\"                   | queues.listener.users.bob: is required",
-                "listener.rules = 3                          | queues.listener.rules: must be a list",
-                "listener.rules = [{allow = true}]           | queues.listener.rules[0].topics: is required",
-                "listener.rules = [{topics = [\"#\"]}]       | queues.listener.rules[0].allow: is required",
-                "listener.rules = [{allow = true, topics = [\"a#\"]}] | queues.listener.rules[0].topics: must be a list",
+                "listener = 3                                | listener: must be a map",
+                "listener.port = 65536                       | listener.port: must be an integer from 0 to 65535",
+                "listener.users.bob = hunter2                | listener.users.bob: must be a hashed password",
+                "listener.users.bob = \"{md5}hunter2\"       | listener.users.bob: must be a hashed password",
+                "listener.users.bob = \"{bcrypt}hunter2\"    | listener.users.bob: must be a hashed password",
+                "listener.users.bob = \"{argon2}$argon2id$\" | listener.users.bob: must be a hashed password",
+                "listener.users.bob = \"\"                   | listener.users.bob: is required",
+                "listener.rules = 3                          | listener.rules: must be a list",
+                "listener.rules = [{allow = true}]           | listener.rules[0].topics: is required",
+                "listener.rules = [{topics = [\"#\"]}]       | listener.rules[0].allow: is required",
+                "listener.rules = [{allow = true, topics = [\"a#\"]}] | listener.rules[0].topics: must be a list",
                 "declare.a = { }                             | queues.declare.a.topic_filter: is required",
                 "declare.a.topic_filter = \"$share/g/a\"     | queues.declare.a.topic_filter: must not be a shared",
                 "declare.a.topic_filter = \"$q/a\"           | queues.declare.a.topic_filter: must not begin with",
@@ -355,7 +355,7 @@ class MessageQueuesConfigurationTest {
                         .notices())
                 .singleElement()
                 .satisfies(notice -> assertThat(notice.text())
-                        .startsWith("queues.listener.users.bob is not hashed")
+                        .startsWith("listener.users.bob is not hashed")
                         .doesNotContain("hunter2"));
     }
 

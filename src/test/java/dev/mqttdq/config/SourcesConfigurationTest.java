@@ -61,7 +61,7 @@ class SourcesConfigurationTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            listener.enabled = false                                | needs queues.listener.enabled
+            listener.enabled = false                                | needs listener.enabled
             listener.rules = [{ allow = false, topics = [a] }]      | is set more than once
             bridges.up { source = local, queue.when_full = wait }   | only with source = listener
             bridges.up { unbatch = true, queue.when_full = wait }   | cannot be wait with unbatch

@@ -72,15 +72,15 @@ class TypedInputTest {
             queues.declare.q.remote | r | belongs at 'source'
             queues.auto_create.regular.ttl | 1d | 'queues.auto_create.regular.data_retention_period'
             queues.jobs.topic_filter | a | belongs at 'queues.declare.<name>.topic_filter'
-            queues.users.a | x | belongs at 'queues.listener.users'
+            queues.users.a | x | belongs at 'listener.users'
             queues.enabled | true | one is 'enable'
             listener.ssl.enable | true | 'ssl.certfile' and 'ssl.keyfile'
-            listener.certfile | a.crt | 'queues.listener.ssl.certfile'
-            listener.tls_port | 8883 | belongs at 'queues.listener.ssl.port'
-            listener.password | x | 'queues.listener.users'
-            listener.address | 127.0.0.1:1883 | move it to queues.listener.port
+            listener.certfile | a.crt | 'listener.ssl.certfile'
+            listener.tls_port | 8883 | belongs at 'listener.ssl.port'
+            listener.password | x | 'listener.users'
+            listener.address | 127.0.0.1:1883 | move it to listener.port
             notify.enable | true | 'notify.at'
-            queues.port | 1885 | belongs at 'queues.listener.port'
+            queues.port | 1885 | belongs at 'listener.port'
             notify.remote | r | belongs at 'notify.at'
             bridges.b.remote_topic | $node/${topic} | write ${node}
             bridges.b.remote_topic | {site_id}/${topic} | write ${site_id}
@@ -145,7 +145,7 @@ class TypedInputTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             rules = [{ allow = true, topics = ["$queue/#"] }, { allow = false, topics = ["$queue/a"] }] | matches first
-            rules = [{ allow = true, username = b, topics = ["$queue/#"] }] | not in queues.listener.users
+            rules = [{ allow = true, username = b, topics = ["$queue/#"] }] | not in listener.users
             rules = [{ allow = true, topics = ["#"] }] | write $queue/<name>
             rules = [{ allow = true, publish = true, topics = ["#"] }] | set source = listener
             enabled = false | its users and rules have no effect

@@ -87,11 +87,11 @@ class AclWarningsTest {
                     unmatched++;
                     assertThat(warnings)
                             .as("seed %d, %s", seed, rules.get(index))
-                            .containsPattern("has no effect, because (?!queues)|anonymous clients lack");
+                            .containsPattern("has no effect, because (?!listener)|anonymous clients lack");
                 } else if (rules.get(index).allow()) {
                     assertThat(warnings)
                             .as("seed %d, %s", seed, rules.get(index))
-                            .doesNotContainPattern("has no effect, because (?!queues)");
+                            .doesNotContainPattern("has no effect, because (?!listener)");
                 }
             }
         }
@@ -147,7 +147,7 @@ class AclWarningsTest {
     private static String warnings(Configuration configuration, int index) {
         return configuration.notices().stream()
                 .map(Notice::text)
-                .filter(text -> text.startsWith("queues.listener.rules[" + index + "] "))
+                .filter(text -> text.startsWith("listener.rules[" + index + "] "))
                 .collect(Collectors.joining("\n"));
     }
 

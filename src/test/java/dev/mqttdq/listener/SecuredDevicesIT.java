@@ -129,7 +129,7 @@ class SecuredDevicesIT {
             awaitLog("the previous certificates stay in use");
             tlsSocket().close();
             KeyPairFiles renewed = authority.issueExpiringIn(Duration.ofHours(1), "localhost");
-            awaitLog("queues.listener: the certificate 'CN=localhost' expires");
+            awaitLog("listener: the certificate 'CN=localhost' expires");
             try (SSLSocket socket = tlsSocket()) {
                 assertThat(socket.getSession().getPeerCertificates()[0])
                         .isEqualTo(PemFiles.certificates(renewed.certificate()).get(0));

@@ -152,7 +152,7 @@ public class ActuatorConfiguration {
 
     /**
      * Out of service until every enabled bridge and message queue has tried once to open its store and its local
-     * connection, the queue listener has tried to bind its port, and the engine is available. Stays up afterwards:
+     * connection, the listener has tried to bind its port, and the engine is available. Stays up afterwards:
      * rebuilds and later failures do not affect readiness.
      */
     @Bean

@@ -3,6 +3,7 @@ package dev.mqttdq.config.binding;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.value.DisplayKeys;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.config.value.SecretText;
 import dev.mqttdq.message.NearestName;
@@ -61,7 +62,7 @@ public final class Findings {
 
     /** Whether this key already has a warning, which a second one would only restate. */
     public boolean warnsOf(String key) {
-        return notices.stream().anyMatch(notice -> notice.text().startsWith(key + " "));
+        return notices.stream().anyMatch(notice -> notice.text().startsWith(DisplayKeys.shorten(key) + " "));
     }
 
     public void throwIfAny() {

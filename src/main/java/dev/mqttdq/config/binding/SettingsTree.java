@@ -2,6 +2,7 @@ package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.binding.Setting.Form;
 import dev.mqttdq.config.settings.EngineSettings;
+import dev.mqttdq.config.value.DisplayKeys;
 import jakarta.validation.constraints.Pattern;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -150,7 +151,7 @@ public final class SettingsTree {
             }
         } else if (!settings.isGroup(name)) {
             // Do not show the value: the key may be a mistyped password key.
-            findings.refuse(dotted(path, name), settings.unknown(name, value));
+            findings.refuse(dotted(path, name), DisplayKeys.shorten(settings.unknown(name, value)));
         } else if (!isEmpty(value)) {
             String main = Stream.of(
                             ".enable",
@@ -165,7 +166,7 @@ public final class SettingsTree {
                     .map(name::concat)
                     .filter(settings.byKey()::containsKey)
                     .min(Comparator.comparing(one -> !accepts(settings, one, value)))
-                    .map(one -> "; its main setting is '" + one + "'")
+                    .map(one -> "; its main setting is '" + DisplayKeys.shorten(one) + "'")
                     .orElse("");
             findings.refuse(dotted(path, name), "must be a map" + main);
         } else if (!name.isEmpty()) {

@@ -90,7 +90,9 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
                 bridges.entrySet().stream().map(bridge -> bridge.getKey() + " " + bridge.getValue().word);
         return isEmpty()
                 ? "no bridge changed"
-                : Stream.concat(changes, Stream.of("message queues changed").filter(any -> queues))
+                : Stream.concat(
+                                changes,
+                                Stream.of("listener or queue settings changed").filter(any -> queues))
                         .collect(Collectors.joining(", "));
     }
 

@@ -41,8 +41,8 @@ import org.springframework.boot.ssl.pem.PemContent;
  */
 public final class CredentialFiles {
 
-    public static final String IGNORED_REVOCATIONS = Listener.KEY
-            + ".ssl.cacertfile contains a revocation list, which is ignored there; set ssl.crlfile, also to the same file";
+    public static final String IGNORED_REVOCATIONS =
+            "listener.ssl.cacertfile contains a revocation list, which is ignored there; set ssl.crlfile, also to the same file";
 
     private final Configuration configuration;
     private final List<Notice> notices = new ArrayList<>();

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Warns of the listener's users and ACL rules that cannot decide anything. */
 final class IneffectiveAcl {
 
-    private static final String RULES = "queues.listener.rules";
+    private static final String RULES = "listener.rules";
 
     private static final List<FilterLevels> QUEUES = List.of(new FilterLevels("$queue/#"), new FilterLevels("$q/#"));
 
@@ -31,7 +31,7 @@ final class IneffectiveAcl {
         Listener listener = configuration.queues().listener();
         if (listener.enabled() == Switch.OFF) {
             if (!listener.users().isEmpty() || !listener.rules().isEmpty()) {
-                findings.warn("queues.listener.enabled is false, so its users and rules have no effect");
+                findings.warn("listener.enabled is false, so its users and rules have no effect");
             }
             return;
         }
@@ -70,7 +70,7 @@ final class IneffectiveAcl {
                 && !hasCertificates
                 && listener.users().isEmpty()
                 && rule.topics().stream().anyMatch(topic -> topic.contains(ClientPlaceholders.USERNAME))) {
-            findings.warn(key + " uses ${username}, which anonymous clients lack; add queues.listener.users");
+            findings.warn(key + " uses ${username}, which anonymous clients lack; add listener.users");
         }
         warnOfQueueTopics(rules, rule, key, findings);
         // The binder has warned of the variable of a rule that selects nobody.
@@ -96,7 +96,7 @@ final class IneffectiveAcl {
             return Optional.empty();
         }
         if (username != null && !isAccount && !ClientPlaceholders.occurIn(username)) {
-            return Optional.of("has no effect, because its username is not in queues.listener.users; "
+            return Optional.of("has no effect, because its username is not in listener.users; "
                     + (rule.allow()
                             ? "add that user, or omit username to match all clients"
                             : "correct the name, or remove the rule"));
@@ -104,7 +104,7 @@ final class IneffectiveAcl {
         boolean needsUsername =
                 username != null || (rule.clientId() != null && rule.clientId().contains(ClientPlaceholders.USERNAME));
         return needsUsername && !isAccount && listener.users().keySet().stream().noneMatch(user -> selects(rule, user))
-                ? Optional.of("has no effect, because it needs a user name, and matches none in queues.listener.users")
+                ? Optional.of("has no effect, because it needs a user name, and matches none in listener.users")
                 : Optional.empty();
     }
 

@@ -64,8 +64,7 @@ public final class LikelyMistakes {
         }
         String address = configuration.queues().listener().address();
         if (address != null && address.matches("([^:]*|\\[.*]):\\d+")) {
-            findings.warn(
-                    "queues.listener.address has a port, so the listener cannot open; move it to queues.listener.port");
+            findings.warn("listener.address has a port, so the listener cannot open; move it to listener.port");
         }
         IneffectiveSettings.warn(configuration, findings);
         IneffectiveAcl.warn(configuration, findings);

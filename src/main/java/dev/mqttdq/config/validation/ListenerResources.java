@@ -6,6 +6,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Endpoint;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.value.DisplayKeys;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.util.ArrayList;
@@ -63,7 +64,8 @@ public final class ListenerResources {
                 problems.add(new Problem(
                         endpoint.key(),
                         null,
-                        "cannot listen on " + endpoint + ", which is also " + owner + "; choose another port"));
+                        "cannot listen on " + endpoint + ", which is also " + DisplayKeys.shorten(owner)
+                                + "; choose another port"));
             }
         }
         return problems;

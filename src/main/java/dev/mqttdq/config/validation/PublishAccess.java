@@ -58,7 +58,7 @@ public final class PublishAccess {
                     .forEach(users::add);
         }
         if (users.isEmpty()) {
-            return Optional.of("nobody can connect to the listener; add queues.listener.users");
+            return Optional.of("nobody can connect to the listener; add listener.users");
         }
         for (TopicFilter filter : filters) {
             FilterLevels wanted = new FilterLevels(filter.value());
@@ -67,7 +67,7 @@ public final class PublishAccess {
             }
         }
         return Optional.of(
-                "no rule in queues.listener.rules has allow = true and publish = true for its topics and for a client that can log in, or a deny rule matches first");
+                "no rule in listener.rules has allow = true and publish = true for its topics and for a client that can log in, or a deny rule matches first");
     }
 
     private static boolean allows(List<Rule> rules, @Nullable String user, FilterLevels wanted) {

@@ -87,7 +87,7 @@ public final class SourceRules {
         if (listener.enabled() == MessageQueuesSettings.Switch.OFF) {
             findings.refuse(
                     path + ".source",
-                    "needs queues.listener.enabled = auto or true; with Helm, set that chart value to true");
+                    "needs listener.enabled = auto or true; with Helm, set the value queues.listener.enabled to true");
         } else {
             PublishAccess.obstacle(listener, filters)
                     .ifPresent(cause -> findings.warn(path + " receives nothing, because " + cause));

@@ -52,7 +52,7 @@ public record CertificateExpiry(String section, Role role, String subject, Insta
     public String warning(Instant now) {
         return "%s: %s '%s' %s at %s; %s"
                 .formatted(
-                        section,
+                        DisplayKeys.shorten(section),
                         role.displayName,
                         subject,
                         now.isAfter(notAfter) ? "expired" : "expires",

@@ -157,6 +157,6 @@ public final class ClientReports {
     }
 
     private static void log(RepeatedWarning warning, String line) {
-        warning.warn(suppressed -> log.warn("Queue listener: {}{}", line, RepeatedWarning.suppressed(suppressed)));
+        warning.warn(suppressed -> log.warn("Listener: {}{}", line, RepeatedWarning.suppressed(suppressed)));
     }
 }

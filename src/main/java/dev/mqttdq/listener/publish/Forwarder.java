@@ -97,7 +97,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         Network.IoThread ioThread = network.nextIoThread();
         loop = ioThread.loopOfBridge("queue-listener", "publisher", nanoTime);
         session = SupervisedConnection.publishing(
-                new ConnectionLog("queue listener", nanoTime),
+                new ConnectionLog("Listener", nanoTime),
                 loop,
                 ioThread,
                 () -> settings,

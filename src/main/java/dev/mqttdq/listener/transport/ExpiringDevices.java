@@ -77,16 +77,16 @@ public final class ExpiringDevices {
                 .toList();
         List<String> warnings = new ArrayList<>();
         for (CertificateExpiry expiry : near.subList(0, Math.min(MAX_NAMED, near.size()))) {
-            warnings.add("%s: the certificate of the device '%s' %s at %s; renew it, or the device cannot reconnect"
-                    .formatted(
-                            Listener.KEY,
-                            expiry.subject(),
-                            now.isAfter(expiry.notAfter()) ? "expired" : "expires",
-                            expiry.notAfter()));
+            warnings.add(
+                    "listener: the certificate of the device '%s' %s at %s; renew it, or the device cannot reconnect"
+                            .formatted(
+                                    expiry.subject(),
+                                    now.isAfter(expiry.notAfter()) ? "expired" : "expires",
+                                    expiry.notAfter()));
         }
         if (near.size() > MAX_NAMED) {
             // A count would change with each login, and each new text is logged.
-            warnings.add(Listener.KEY + ": the certificates of further devices expire soon");
+            warnings.add("listener: the certificates of further devices expire soon");
         }
         return warnings;
     }

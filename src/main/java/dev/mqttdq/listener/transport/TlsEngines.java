@@ -51,7 +51,7 @@ import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 public final class TlsEngines implements Supplier<SSLEngine> {
 
     private static final Logger log = LoggerFactory.getLogger(TlsEngines.class);
-    private static final String KEY = Listener.KEY + ".ssl";
+    private static final String KEY = "listener.ssl";
 
     private final ListenerSsl settings;
     private final SslBundles bundles;
@@ -97,7 +97,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
                 Loaded renewed = load(input);
                 TlsMaterial.requireNoWorse(renewed.identity, loaded.identity);
                 loaded = renewed;
-                log.info("Queue listener: new connections use the renewed certificates");
+                log.info("Listener: new connections use the renewed certificates");
             }
         } catch (IOException | GeneralSecurityException e) {
             problems.add(KEY + ": " + e.getMessage()
@@ -106,7 +106,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         // An unusable certificate must not delay a revocation.
         try {
             if (loadRevocations()) {
-                log.info("Queue listener: loaded the changed revocation lists");
+                log.info("Listener: loaded the changed revocation lists");
             }
         } catch (IOException e) {
             problems.add(KEY + ": " + e.getMessage()

@@ -54,8 +54,9 @@ class EverySettingTest {
                 sources.property("mqtt-dq.queues.listener.ssl.certfile", "c");
                 sources.property("mqtt-dq.queues.listener.ssl.keyfile", "k");
             }
+            String shown = key.replace("queues.listener", "listener");
             return allFindings(sources).stream()
-                    .filter(text -> text.startsWith(key + " ") || text.startsWith(key + ":"))
+                    .filter(text -> text.startsWith(shown + " ") || text.startsWith(shown + ":"))
                     .toList();
         }
 

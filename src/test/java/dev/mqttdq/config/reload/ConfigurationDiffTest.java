@@ -15,7 +15,7 @@ class ConfigurationDiffTest {
     @Test
     void readsAsASentenceInTheLog() {
         assertThat(new ConfigurationDiff(new TreeMap<>(Map.of("a", Kind.REMOVED, "b", Kind.REBUILD)), true))
-                .hasToString("a removed, b rebuilt, message queues changed");
+                .hasToString("a removed, b rebuilt, listener or queue settings changed");
         assertThat(new ConfigurationDiff(Map.of(), false)).hasToString("no bridge changed");
     }
 

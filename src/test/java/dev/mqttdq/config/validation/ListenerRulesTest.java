@@ -67,7 +67,7 @@ class ListenerRulesTest {
             listener.rules = [{ ALLOW ["d/%u/#"] }] | write ${username}
             listener.rules = [{ ALLOW ["d/${client_id}/#"] }] | write ${clientid}
             listener.rules = [{ ALLOW ["d/${username}/#"] }] | anonymous clients lack
-            listener { FILES, PEER, rules = [{ ALLOW ["d/${username}/#"] }, { username = b, DENY ["#"] }] } | rules[1] does not deny all of its topics, because queues.listener.rules[0]
+            listener { FILES, PEER, rules = [{ ALLOW ["d/${username}/#"] }, { username = b, DENY ["#"] }] } | rules[1] does not deny all of its topics, because listener.rules[0]
             listener { USER, rules = [{ username = b, DENY ["#"] }, { ALLOW ["d/#"] }] } | rules[0] has no effect, because its username is not in
             listener.rules = [{ DENY ["d/x"] }], listener.rules = [{ ALLOW ["d/#"] }] | only the last value counts
             listener { rules = [{ DENY ["d/x"] }] }, listener.rules = [{ ALLOW ["d/#"] }] | only the last value counts
