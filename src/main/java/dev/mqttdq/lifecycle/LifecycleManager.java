@@ -76,7 +76,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     /** Whether it is running and still accepts changes. */
     private volatile boolean active;
 
-    private @Nullable Future<?> next;
+    private @Nullable Future<?> nextReconcile;
     private long nextDueNanos;
 
     /**
@@ -216,7 +216,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     @Override
     public final void awaitStarted() {
-        if (!all.isEmpty() && !hasRun(() -> {}, UnitRunner.OPEN_TIMEOUT)) {
+        if (!all.isEmpty() && !runAndWait(() -> {}, UnitRunner.OPEN_TIMEOUT)) {
             log.debug("The web server starts while a {} is still opening", kind.label());
         }
     }
@@ -307,7 +307,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             return;
         }
         Set<String> knownSessions = sessions.allClientIds();
-        boolean current = !ownership.isShared() || refresh();
+        boolean upToDate = !ownership.isShared() || refresh();
         handovers.update(all.values());
         all.values().forEach(Managed::applyPause);
         String reason = standby;
@@ -315,20 +315,24 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             all.values().forEach(one -> one.failed(reason));
             return;
         }
-        boolean tidied = current && tidy();
+        boolean tidied = upToDate && tidy();
         // With shared storage, a late write could overwrite that of a new owner.
-        tidied &= ownership.isShared() || sessions.retrySave();
+        boolean saved = ownership.isShared() || sessions.retrySave();
+        boolean sessionsEnded = true;
         sessionCleanup.remember(followed.brokers());
-        if (current && configurations.isComplete() && isAgreed()) {
-            tidied &= endUnusedSessions(knownSessions);
+        if (upToDate && configurations.isComplete() && isAgreed()) {
+            sessionsEnded = endUnusedSessions(knownSessions);
         } else {
             sessionCleanup.stop();
             stopDraining();
         }
         end(all.values().stream().filter(Managed::mustStop).toList());
         runner.start(all.values().stream().filter(one -> !one.isReconciled()).toList());
-        boolean complete =
-                tidied && !ownership.isShared() && all.values().stream().allMatch(Managed::isReconciled);
+        boolean complete = tidied
+                && saved
+                && sessionsEnded
+                && !ownership.isShared()
+                && all.values().stream().allMatch(Managed::isReconciled);
         reconcileIn(complete ? interval() : times.retry());
     }
 
@@ -350,17 +354,18 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     /** Never postpones a pass that is due earlier. */
     private void scheduleRetry() {
-        if (next != null && nextDueNanos - loop.nanoTime() > times.retry().toNanos()) {
+        if (nextReconcile != null
+                && nextDueNanos - loop.nanoTime() > times.retry().toNanos()) {
             reconcileIn(times.retry());
         }
     }
 
     private void reconcileIn(Duration delay) {
         nextDueNanos = loop.nanoTime() + delay.toNanos();
-        if (next != null) {
-            next.cancel(false);
+        if (nextReconcile != null) {
+            nextReconcile.cancel(false);
         }
-        next = loop.schedule(delay, this::reconcileAll);
+        nextReconcile = loop.schedule(delay, this::reconcileAll);
     }
 
     private List<String> clientIds() {
@@ -394,12 +399,12 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     /** Runs a change on the manager's thread, waits for it and rethrows its failure. Never call it on that thread. */
     protected final void change(Runnable change) {
-        if (!active || !hasRun(change, CHANGE_TIMEOUT)) {
+        if (!active || !runAndWait(change, CHANGE_TIMEOUT)) {
             throw notReady("Not ready");
         }
     }
 
-    private boolean hasRun(Runnable task, Duration limit) {
+    private boolean runAndWait(Runnable task, Duration limit) {
         try {
             return loop.executeAndWait(task, limit);
         } catch (InterruptedException e) {
@@ -430,7 +435,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     private void quiesceAll(Runnable last) {
         active = false;
-        if (!hasRun(last, times.stop())) {
+        if (!runAndWait(last, times.stop())) {
             log.warn(
                     "Some bridges or queues did not stop within {} s; their stored messages are safe",
                     times.stop().toSeconds());
@@ -473,7 +478,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     protected final void stay(M one) {
         one.stay();
         // The drain of a single unit does not affect the others.
-        draining &= all.values().stream().anyMatch(Managed::isDraining);
+        if (all.values().stream().noneMatch(Managed::isDraining)) {
+            draining = false;
+        }
     }
 
     @Override

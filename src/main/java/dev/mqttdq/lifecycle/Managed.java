@@ -209,9 +209,9 @@ public abstract class Managed<S, R extends Running> {
 
     /** Records a problem, and returns whether it is new. */
     final boolean failed(String why) {
-        boolean news = !why.equals(problem);
+        boolean isNew = !why.equals(problem);
         problem = why;
-        return news;
+        return isNew;
     }
 
     /** Stops it, waiting for storage that is still opening. Its messages stay on disk. */

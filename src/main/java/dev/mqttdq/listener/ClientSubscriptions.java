@@ -36,7 +36,7 @@ final class ClientSubscriptions {
     private final Session session;
     private final ClientName client;
     private final boolean mqtt5;
-    private final long mostReasonBytes;
+    private final long maxReasonBytes;
     private final DeliveryWindow window;
     private final ListenerContext context;
     private final Map<String, QueueSubscription> subscriptions = new LinkedHashMap<>();
@@ -47,7 +47,7 @@ final class ClientSubscriptions {
         this.window = window;
         this.context = context;
         mqtt5 = connect.mqtt5();
-        mostReasonBytes = connect.wantsReasons() ? connect.maximumPacketSize() - SUBACK_BYTES : 0;
+        maxReasonBytes = connect.wantsReasons() ? connect.maximumPacketSize() - SUBACK_BYTES : 0;
     }
 
     private enum Rejection {
@@ -102,7 +102,7 @@ final class ClientSubscriptions {
             codes.add(Byte.toUnsignedInt(code.byteValue()));
         }
         MqttProperties properties = new MqttProperties();
-        if (reason != null && codes.size() + reason.length() <= mostReasonBytes) {
+        if (reason != null && codes.size() + reason.length() <= maxReasonBytes) {
             properties.add(new StringProperty(MqttProperties.REASON_STRING, reason));
         }
         return new MqttSubAckMessage(

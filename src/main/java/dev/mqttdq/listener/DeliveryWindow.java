@@ -78,7 +78,7 @@ final class DeliveryWindow {
     }
 
     /** Sends a message, or returns why it cannot. Runs on the loop of the subscription's queue. */
-    Answer send(QueueSubscription subscription, Delivery delivery, Runnable roomAgain) {
+    Answer send(QueueSubscription subscription, Delivery delivery, Runnable onCapacity) {
         Options options = subscription.options();
         OutboundPublish publish = QueueSubscription.publish(delivery, subscription.topic(), options);
         if (QueueSubscription.size(publish, options) > maximumPacketSize) {
@@ -101,7 +101,7 @@ final class DeliveryWindow {
             }
             if (packetId == 0 || !channel.isWritable() || !unsent.take(bytes, unwritten == 0, wakeSoon)) {
                 // Several instances may have messages for this subscription.
-                waiting.merge(subscription, roomAgain, (one, other) -> () -> {
+                waiting.merge(subscription, onCapacity, (one, other) -> () -> {
                     one.run();
                     other.run();
                 });

@@ -73,7 +73,7 @@ import org.springframework.core.annotation.Order;
 public final class QueueListener implements SmartLifecycle, DataPath, ConfigurationListener, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(QueueListener.class);
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     /** How long a shutdown waits for wills and QoS 0 messages, which nobody would send again. */
     private static final Duration STORE_GRACE = Duration.ofSeconds(2);
@@ -90,7 +90,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
     private final ListenerPorts ports;
     private final Function<Listener, List<Problem>> conflicts;
     /** The password for peers: shared only with them, and different in each process. */
-    private final Secret ofInstances = new Secret(UUID.randomUUID().toString());
+    private final Secret peerPassword = new Secret(UUID.randomUUID().toString());
 
     private volatile Access access;
     private volatile @Nullable EventLoop loop;
@@ -132,7 +132,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
         this.settings = settings;
         this.needed = needed;
         this.environment = environment;
-        access = new Access(settings.get(), ofInstances);
+        access = new Access(settings.get(), peerPassword);
         ioThread = new MultiThreadIoEventLoopGroup(
                 1, new DefaultThreadFactory("queue-listener-io", true), NioIoHandler.newFactory());
         io = new EventLoop(ioThread.next(), "queue", "listener", "io", environment.nanoTime(), Waiter.BLOCKING);
@@ -164,7 +164,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
         return port == null
                 ? null
                 : new PeerListenerEndpoint(
-                        new ServerAddress(host, port), tls == null ? List.of() : tls.fingerprints(), ofInstances);
+                        new ServerAddress(host, port), tls == null ? List.of() : tls.fingerprints(), peerPassword);
     }
 
     Certificates.Served certificates() {
@@ -236,10 +236,10 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
      * to new connections immediately, and existing connections and the port are updated asynchronously.
      */
     public synchronized void refresh() {
-        access = new Access(settings.get(), ofInstances);
+        access = new Access(settings.get(), peerPassword);
         EventLoop running = loop;
         if (running != null) {
-            running.execute(() -> follow(running));
+            running.execute(() -> applySettings(running));
         }
     }
 
@@ -264,7 +264,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
         }
         Problem timeout = new Problem(Listener.KEY, null, "timed out opening its ports and certificate files");
         return CompletableFuture.supplyAsync(() -> ports.reserve(active, wanted), running::execute)
-                .completeOnTimeout(List.of(timeout), STOP_LIMIT.toSeconds(), TimeUnit.SECONDS)
+                .completeOnTimeout(List.of(timeout), STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .join();
     }
 
@@ -279,7 +279,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
         if (running != null) {
             running.execute(() -> {
                 ports.release();
-                follow(running);
+                applySettings(running);
             });
         }
     }
@@ -303,7 +303,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
         return wanted.enabled() == Switch.ON || (wanted.enabled() == Switch.AUTO && needed.getAsBoolean());
     }
 
-    private void follow(EventLoop running) {
+    private void applySettings(EventLoop running) {
         if (retry != null) {
             retry.cancel(false);
         }
@@ -345,7 +345,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
             log.error("Listener: {}; retrying every {} s", what, BackOff.STEADY.toSeconds());
         }
         problem = what;
-        retry = running.schedule(BackOff.STEADY, () -> follow(running));
+        retry = running.schedule(BackOff.STEADY, () -> applySettings(running));
     }
 
     @Override
@@ -358,8 +358,8 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
             return;
         }
         try {
-            if (!running.executeAndWait(() -> ports.close(Disconnect.SERVER_SHUTTING_DOWN), STOP_LIMIT)) {
-                log.warn("Listener: shutdown timed out after {} s", STOP_LIMIT.toSeconds());
+            if (!running.executeAndWait(() -> ports.close(Disconnect.SERVER_SHUTTING_DOWN), STOP_TIMEOUT)) {
+                log.warn("Listener: shutdown timed out after {} s", STOP_TIMEOUT.toSeconds());
             }
             endSessions();
         } catch (InterruptedException e) {
@@ -374,7 +374,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
     @Order(Phases.Shutdown.PUBLISHERS)
     void closePublishers() throws InterruptedException {
         if (isRunning()) {
-            io.await(context.publishers().closeForShutdown(), STOP_LIMIT);
+            io.await(context.publishers().closeForShutdown(), STOP_TIMEOUT);
         }
     }
 
@@ -396,7 +396,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
                             .forEach(session -> session.publishes().close());
                     context.routing().close();
                 },
-                STOP_LIMIT);
+                STOP_TIMEOUT);
     }
 
     private void completeWhenStored(CompletableFuture<Void> stored) {
@@ -410,7 +410,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
     /** Ends its thread. Bridges and queues hand it tasks until they have stopped. */
     @Override
     public void close() {
-        ioThread.shutdownGracefully(0, STOP_LIMIT.toSeconds(), TimeUnit.SECONDS);
+        ioThread.shutdownGracefully(0, STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     @Override

@@ -99,7 +99,7 @@ final class QueueSubscription implements Subscriber {
     }
 
     @Override
-    public Answer offer(Delivery delivery, Runnable roomAgain) {
+    public Answer offer(Delivery delivery, Runnable onCapacity) {
         if (ended) {
             return Answer.NO_ROOM;
         }
@@ -107,7 +107,7 @@ final class QueueSubscription implements Subscriber {
                 && delivery.message().properties().userProperties().contains(new UserProperty(PUBLISHER, clientId()))) {
             return Answer.OWN_MESSAGE;
         }
-        return window.send(this, delivery, roomAgain);
+        return window.send(this, delivery, onCapacity);
     }
 
     @Override

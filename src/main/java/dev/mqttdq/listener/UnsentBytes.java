@@ -26,13 +26,13 @@ final class UnsentBytes {
      * Reserves bytes. A message larger than the whole limit is admitted if nothing else is buffered.
      *
      * @param only whether nothing else is buffered for this client
-     * @param roomAgain called once, from any thread, if there is no capacity now; the same object is registered only
+     * @param onCapacity called once, from any thread, if there is no capacity now; the same object is registered only
      *     once
      */
-    synchronized boolean take(int bytes, boolean only, Runnable roomAgain) {
+    synchronized boolean take(int bytes, boolean only, Runnable onCapacity) {
         boolean always = only && bytes <= SMALL;
         if (used > 0 && used + bytes > limit && !always) {
-            waiting.add(roomAgain);
+            waiting.add(onCapacity);
             return false;
         }
         used += bytes;

@@ -105,7 +105,7 @@ public final class PeerClient implements AutoCloseable {
             exchange = http.obtain()
                     .sendAsync(
                             request.build(),
-                            head -> new AnswerBody(
+                            head -> new LimitedBody(
                                     any && head.statusCode() != 401 ? null : problem(head),
                                     any ? MAX_FORWARDED_BYTES : MAX_ANSWER_BYTES,
                                     any ? "" : ": is it another service?"));
@@ -148,19 +148,19 @@ public final class PeerClient implements AutoCloseable {
     }
 
     /** Collects a response body up to a limit. Beyond it, cancels the response and closes the connection. */
-    private static final class AnswerBody implements BodySubscriber<byte[]> {
+    private static final class LimitedBody implements BodySubscriber<byte[]> {
 
         private final BodySubscriber<byte[]> whole = BodySubscribers.ofByteArray();
         private final PeerException refusal;
-        private long room;
+        private long remainingBytes;
         private @Nullable Subscription subscription;
 
         /**
          * @param problem the reason to reject the body without reading it; null if there is none
          * @param hint advice for the error message if the body is too large
          */
-        AnswerBody(@Nullable String problem, long limit, String hint) {
-            room = problem == null ? limit : -1;
+        LimitedBody(@Nullable String problem, long limit, String hint) {
+            remainingBytes = problem == null ? limit : -1;
             refusal = new PeerException(problem == null ? "returned more than " + limit + " bytes" + hint : problem);
         }
 
@@ -173,7 +173,7 @@ public final class PeerClient implements AutoCloseable {
         public void onSubscribe(Subscription subscription) {
             this.subscription = subscription;
             whole.onSubscribe(subscription);
-            if (room < 0) {
+            if (remainingBytes < 0) {
                 subscription.cancel();
                 whole.onError(refusal);
             }
@@ -181,8 +181,8 @@ public final class PeerClient implements AutoCloseable {
 
         @Override
         public void onNext(List<ByteBuffer> parts) {
-            room -= parts.stream().mapToLong(ByteBuffer::remaining).sum();
-            if (room >= 0) {
+            remainingBytes -= parts.stream().mapToLong(ByteBuffer::remaining).sum();
+            if (remainingBytes >= 0) {
                 whole.onNext(parts);
             } else if (subscription != null) {
                 subscription.cancel();

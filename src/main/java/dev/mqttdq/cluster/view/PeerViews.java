@@ -71,18 +71,18 @@ public final class PeerViews implements ClusterViews {
     private CompletableFuture<ClusterView> begin(ClusterSettings cluster) {
         Duration timeout = cluster.timeout();
         // Slightly shorter, so that this instance can still respond in time.
-        Duration patience = timeout.minus(timeout.dividedBy(20));
+        Duration peerTimeout = timeout.minus(timeout.dividedBy(20));
         if (!cluster.peers().isEmpty()) {
-            return ask(cluster.peers(), patience, timeout);
+            return ask(cluster.peers(), peerTimeout, timeout);
         }
         long begun = nanoTime.getAsLong();
         return discovered
                 .addresses()
-                .orTimeout(patience.toNanos(), TimeUnit.NANOSECONDS)
-                .thenCompose(found -> ask(found, patience.minusNanos(nanoTime.getAsLong() - begun), timeout))
+                .orTimeout(peerTimeout.toNanos(), TimeUnit.NANOSECONDS)
+                .thenCompose(found -> ask(found, peerTimeout.minusNanos(nanoTime.getAsLong() - begun), timeout))
                 .exceptionally(failure -> new ClusterView(
                         List.of(self.view()),
-                        List.of(new FailedNode(discovered.service(), PeerException.reason(failure, patience))),
+                        List.of(new FailedNode(discovered.service(), PeerException.reason(failure, peerTimeout))),
                         timeout));
     }
 

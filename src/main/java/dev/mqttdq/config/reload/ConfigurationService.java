@@ -380,7 +380,7 @@ public final class ConfigurationService
         }
     }
 
-    private Reload recorded(Instant now, Reload.Outcome outcome, List<Problem> problems) {
+    private Reload recordOutcome(Instant now, Reload.Outcome outcome, List<Problem> problems) {
         properties.update(state().with(new Reload(now, outcome, problems)));
         return state().lastReload();
     }
@@ -392,7 +392,7 @@ public final class ConfigurationService
                 // Writing out a default value changes no setting, but it removes a note.
                 properties.update(state().with(loaded));
             }
-            return recorded(now, Reload.Outcome.UNCHANGED, List.of());
+            return recordOutcome(now, Reload.Outcome.UNCHANGED, List.of());
         }
         ConfigurationDiff diff = ConfigurationDiff.between(before, loaded);
         properties.update(state().next(loaded, new Reload(now, Reload.Outcome.APPLIED, List.of())));
@@ -416,7 +416,9 @@ public final class ConfigurationService
                 failures.add(new Problem("configuration", null, "could not be applied: " + e));
             }
         }
-        return failures.isEmpty() ? state().lastReload() : recorded(now, Reload.Outcome.FAILED, List.copyOf(failures));
+        return failures.isEmpty()
+                ? state().lastReload()
+                : recordOutcome(now, Reload.Outcome.FAILED, List.copyOf(failures));
     }
 
     /** Reloads if the source has changed. Call it on this service's thread. */
@@ -445,7 +447,7 @@ public final class ConfigurationService
             // Only its name: the message may quote the file.
             String name = e.getClass().getName();
             Problem problem = new Problem("configuration", null, "could not be reloaded: " + name);
-            recorded(clock.instant(), Reload.Outcome.REJECTED, List.of(problem));
+            recordOutcome(clock.instant(), Reload.Outcome.REJECTED, List.of(problem));
         }
     }
 }

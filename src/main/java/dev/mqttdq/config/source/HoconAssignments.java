@@ -150,7 +150,11 @@ final class HoconAssignments {
                         "%s on line %d has a ';', which becomes part of the value; remove it, or put it inside double quotes"
                                 .formatted(key, line));
             }
-            openLists += token.equals("[") ? 1 : token.equals("]") ? -1 : 0;
+            if (token.equals("[")) {
+                openLists++;
+            } else if (token.equals("]")) {
+                openLists--;
+            }
             startsItem = isAt("[,\n");
             value.add(token);
         }

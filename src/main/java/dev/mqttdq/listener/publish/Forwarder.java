@@ -49,7 +49,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
     private final EventLoop loop;
-    private final SupervisedConnection session;
+    private final SupervisedConnection supervisor;
     private final BooleanSupplier isCurrent;
     private final boolean toPeer;
     private final PoisonMessages poison;
@@ -96,7 +96,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         responsiveAtNanos = nanoTime.getAsLong();
         Network.IoThread ioThread = network.nextIoThread();
         loop = ioThread.loopOfBridge("queue-listener", "publisher", nanoTime);
-        session = SupervisedConnection.publishing(
+        supervisor = SupervisedConnection.publishing(
                 new ConnectionLog("Listener", nanoTime),
                 loop,
                 ioThread,
@@ -104,7 +104,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
                 new BackOff(Duration.ofMillis(100), BackOff.STEADY, network.random()),
                 this);
         loop.execute(() -> {
-            session.start();
+            supervisor.start();
             check();
         });
     }
@@ -117,19 +117,19 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         loop.schedule(CHECK_INTERVAL, this::check);
         poison.expire();
         if (connection != null && inFlight.isEmpty()) {
-            responsive();
+            markResponsive();
         } else if (!toPeer && loop.nanoTime() - responsiveAtNanos >= BROKER_TIMEOUT.toNanos()) {
             unreachable = true;
             Stream.concat(inFlight.stream(), waiting.stream()).forEach(entry -> entry.complete(false));
             inFlight.clear();
             waiting.clear();
             if (connection != null) {
-                session.renew(new RemoteException(RemoteException.Reason.TIMEOUT, "acknowledgement timeout"));
+                supervisor.renew(new RemoteException(RemoteException.Reason.TIMEOUT, "acknowledgement timeout"));
             }
         }
     }
 
-    private void responsive() {
+    private void markResponsive() {
         responsiveAtNanos = loop.nanoTime();
         unreachable = false;
     }
@@ -187,7 +187,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
                     // A peer's PINGRESP confirms nothing, because a listener under backpressure sends it unrequested.
                     toPeer ? new PublishExchange() : new PublishExchange(() -> {}),
                     false,
-                    refusal -> loop.execute(() -> answered(next, refusal)));
+                    refusal -> loop.execute(() -> onResponse(next, refusal)));
         }
         if (sentQos0 && !toPeer) {
             open.confirmQos0();
@@ -202,14 +202,14 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
                         && (inFlight.size() < window || next.received.qos() == Qos.AT_MOST_ONCE));
     }
 
-    private void answered(ForwardedMessage entry, @Nullable RemoteException refusal) {
+    private void onResponse(ForwardedMessage entry, @Nullable RemoteException refusal) {
         if (toPeer && refusal != null && refusal.code() > ReasonCodes.FIRST_ERROR) {
             // A peer rejects a message with 0x80. Any other code comes from an older release, which is about to be
             // replaced.
             close();
         } else if (inFlight.remove(entry)) {
-            session.progressed();
-            responsive();
+            supervisor.progressed();
+            markResponsive();
             entry.complete(refusal == null);
             send();
         }
@@ -220,7 +220,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         window = connack.receiveMaximum();
         connection = accepted;
         if (waiting.isEmpty()) {
-            responsive();
+            markResponsive();
         }
         send();
     }
@@ -255,7 +255,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         closed = true;
         loop.execute(() -> {
             connection = null;
-            session.stop();
+            supervisor.stop();
             RuntimeException failure = closedFailure();
             Stream.concat(inFlight.stream(), waiting.stream()).forEach(entry -> entry.result.fail(failure));
         });

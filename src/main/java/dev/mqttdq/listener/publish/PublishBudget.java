@@ -52,13 +52,13 @@ public final class PublishBudget {
      *
      * @param client identifies the client over all its connections
      * @param decodingBytes the most that the decoded message can take beyond its packet
-     * @param onRoom runs when a request that had to wait is granted; must not call the budget
+     * @param onGranted runs when a request that had to wait is granted; must not call the budget
      */
     public Reservation open(
-            Object client, List<Destination> route, int packetBytes, int decodingBytes, Runnable onRoom) {
+            Object client, List<Destination> route, int packetBytes, int decodingBytes, Runnable onGranted) {
         Pool pool = packetBytes <= smallPacketBytes && decodingBytes <= smallPacketBytes ? small : large;
         return new Reservation(
-                pool.lane(route).share(client), route, packetBytes, decodingBytes + OVERHEAD_BYTES, onRoom);
+                pool.lane(route).share(client), route, packetBytes, decodingBytes + OVERHEAD_BYTES, onGranted);
     }
 
     public boolean hasRoomForWill(List<Destination> route, int bytes) {
@@ -146,7 +146,7 @@ public final class PublishBudget {
                 if (fits(request)) {
                     requests.remove();
                     request.hold(request.wantedBytes);
-                    request.onRoom.run();
+                    request.onGranted.run();
                 } else if (!pool.incremental || fitsUpload(request, 0)) {
                     return;
                 }
@@ -192,16 +192,16 @@ public final class PublishBudget {
         private final List<Destination> route;
         private final int packetBytes;
         private final long claimBytes;
-        private final Runnable onRoom;
+        private final Runnable onGranted;
         private long wantedBytes;
         private long heldBytes;
         private boolean decoded;
 
-        private Reservation(Share share, List<Destination> route, int packetBytes, int extraBytes, Runnable onRoom) {
+        private Reservation(Share share, List<Destination> route, int packetBytes, int extraBytes, Runnable onGranted) {
             this.share = share;
             this.route = route;
             this.packetBytes = packetBytes;
-            this.onRoom = onRoom;
+            this.onGranted = onGranted;
             lane = share.lane;
             claimBytes = (long) packetBytes + extraBytes;
             share.reservations++;

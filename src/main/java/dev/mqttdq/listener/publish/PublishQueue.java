@@ -305,8 +305,11 @@ public final class PublishQueue {
             Destination destination, List<QueuedPublish> batch, BitSet rejected, @Nullable Throwable failure) {
         for (int i = 0; i < batch.size(); i++) {
             QueuedPublish entry = batch.get(i);
-            entry.failed |= failure != null;
-            entry.accepted |= failure == null && !rejected.get(i);
+            if (failure != null) {
+                entry.failed = true;
+            } else if (!rejected.get(i)) {
+                entry.accepted = true;
+            }
             entry.destinationsLeft--;
             if (entry.failed) {
                 // At once, so that a repeat is not taken for a duplicate while another destination is still writing.
