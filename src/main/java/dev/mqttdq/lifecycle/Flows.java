@@ -79,7 +79,7 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
         return new Graph(graph.contentDescriptor(), graph.nodes(), links);
     }
 
-    /** They would always be 0, because Spring Integration's meters are disabled. */
+    /** Removes a node's message counts, which would always be 0 because Spring Integration's meters are disabled. */
     @SuppressWarnings("NullAway") // Null is also the value of a node that never had a supplier.
     private static void removeCounts(IntegrationNode node) {
         if (node instanceof SendTimersAware timed) {

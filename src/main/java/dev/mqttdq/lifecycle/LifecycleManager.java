@@ -39,12 +39,15 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Reconciles all bridges, or all message queues, with the configuration, and touches only those that changed. A unit
- * that fails or opens slowly blocks no other, and failures are retried. A directory is never opened or deleted while
- * its previous user is stopping. Unused broker sessions are ended.
+ * Reconciles all bridges, or all message queues, with the configuration. Each is a {@link Managed} unit, and only those
+ * that changed are touched. The manager decides which units run, and {@link UnitRunner} starts and stops them. Failures
+ * are retried, a directory is never deleted while its previous user is stopping, and unused broker sessions are ended.
  *
- * <p>All changes run on one thread, {@code <kind>-manager}, which starts with its first task. A configuration change
- * before {@link #start} is applied by it. A manager is started only once.
+ * <p>A manager is new, then active, then quiesced (it accepts no changes), then stopped; it never restarts. While it is
+ * active, it may also be in {@linkplain #standBy standby} or {@linkplain #drain() draining}.
+ *
+ * <p>All changes run on one thread, {@code <kind>-manager}, which starts with its first task. {@link #start} applies
+ * any configuration change that preceded it.
  */
 public abstract class LifecycleManager<M extends Managed<?, ?>>
         implements SmartLifecycle, DataPath, ConfigurationListener, Drainable {
@@ -68,12 +71,12 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private volatile Configuration followed;
     /** Whether cluster mode is enabled in the last configuration that was applied completely. */
     private volatile boolean clustered;
-    /** Why nothing may start; null if it may. */
+    /** The reason for the standby, in which no unit may start; null outside the standby. */
     private volatile @Nullable String standby;
 
     private volatile boolean draining;
     private volatile boolean running;
-    /** Whether it is running and still accepts changes. */
+    /** Whether the manager is running and still accepts changes. */
     private volatile boolean active;
 
     private @Nullable Future<?> nextReconcile;
@@ -336,7 +339,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         reconcileIn(complete ? interval() : times.retry());
     }
 
-    /** Returns false while one is still being drained. */
+    /** Ends the broker sessions that no unit uses. Returns false while one of them is still being drained. */
     private boolean endUnusedSessions(Set<String> known) {
         List<String> needed = new ArrayList<>(clientIds());
         List<BrokerSettings> withUnused = sessionCleanup.remember(followed.brokers()).stream()
@@ -352,7 +355,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         return unfinished.isEmpty();
     }
 
-    /** Never postpones a pass that is due earlier. */
+    /** Schedules a reconciliation after the retry delay, unless one is due earlier. */
     private void scheduleRetry() {
         if (nextReconcile != null
                 && nextDueNanos - loop.nanoTime() > times.retry().toNanos()) {
@@ -477,7 +480,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     /** Subscribes a unit again after {@link #drain}. */
     protected final void stay(M one) {
         one.stay();
-        // The drain of a single unit does not affect the others.
+        // A drain of the whole manager ends only when its last unit has resumed.
         if (all.values().stream().noneMatch(Managed::isDraining)) {
             draining = false;
         }

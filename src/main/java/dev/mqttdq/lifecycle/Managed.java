@@ -22,6 +22,9 @@ import org.slf4j.LoggerFactory;
  * A configured bridge or message queue, running or not. Its counters and drain state survive rebuilds. Log lines name
  * it by {@link #toString}.
  *
+ * <p>A wanted unit goes from stopped through opening to running. An unwanted one is stopped and then retired, which
+ * cleans up after it. A unit without a lease stays stopped, because another instance runs it.
+ *
  * <p>Confined to the thread of its {@link LifecycleManager}. Any thread may read its state, and {@link #stop} only
  * needs exclusive access.
  *
@@ -36,7 +39,7 @@ public abstract class Managed<S, R extends Running> {
     private volatile @Nullable R running;
     private volatile @Nullable String problem;
     private volatile boolean draining;
-    /** Null while this instance is not the owner. */
+    /** The right to run the unit; null while this instance is not the owner. */
     private volatile @Nullable Lease lease = Lease.PERMANENT;
 
     private boolean retired;
@@ -45,7 +48,7 @@ public abstract class Managed<S, R extends Running> {
 
     public abstract LogId directory();
 
-    /** Whether it should run. */
+    /** Whether the unit should run. */
     protected abstract boolean isWanted();
 
     /** The client ID of its broker session; empty if that session is to be ended. */
@@ -68,7 +71,7 @@ public abstract class Managed<S, R extends Running> {
     /** The last known backlog, for when it is not running. */
     protected abstract long counted();
 
-    /** Null unless it is running. */
+    /** The running form; null unless the unit is running. */
     protected final @Nullable R running() {
         return running;
     }
@@ -108,7 +111,7 @@ public abstract class Managed<S, R extends Running> {
         return Objects.equals(lease, current);
     }
 
-    /** It must be stopped. */
+    /** Replaces the lease. The unit must be stopped first. */
     final void assign(@Nullable Lease next) {
         lease = next;
         renew();
@@ -128,7 +131,10 @@ public abstract class Managed<S, R extends Running> {
         applyPause();
     }
 
-    /** A shared flag also changes through other instances, and through a write that timed out but was committed. */
+    /**
+     * Applies the stored pause flag. With shared storage, other instances can change it, and so can a write that timed
+     * out but was committed.
+     */
     final void applyPause() {
         R present = running;
         if (present != null) {

@@ -26,19 +26,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the publishes of one connection, and acknowledges them in order once they are stored (MQTT 5.0 section 4.6).
- * Confined to the listener's thread.
+ * It is open, then closing (it reads nothing more, but still acknowledges), then closed. Confined to the listener's
+ * thread.
  */
 final class ClientPublishes implements PacketFramer.Gate {
 
     /** This many bytes of acknowledgements take about as much memory as one response of its own. */
     private static final int BYTES_PER_RESPONSE = 256;
 
-    /** Refusals and repeats hold no reservation, but wait for their turn here. */
+    /**
+     * Bounds the pending acknowledgements. The budget cannot, because refused and repeated messages reserve nothing.
+     */
     private static final int MAX_UNACKNOWLEDGED = 4_096;
 
     private static final int MAX_SHOWN_TOPIC = 128;
 
-    /** A bridge of mosquitto reports its state below this topic at each connect, and so could never stay connected. */
+    /**
+     * A mosquitto bridge publishes its state below this topic at each connect. If the ACL denies that to an MQTT 3
+     * client, the message is acknowledged and dropped, or the bridge could never stay connected.
+     */
     static final String BRIDGE_STATE = "$SYS/broker/connection/";
 
     /** @param ignored whether it is acknowledged although it was denied */
@@ -68,7 +74,9 @@ final class ClientPublishes implements PacketFramer.Gate {
     private boolean wasPaused;
     private long largeBytesAtSilence;
 
-    /** Set once nothing more is read. The connection closes with it when all earlier messages are acknowledged. */
+    /**
+     * The reason with which the connection closes once all earlier messages are acknowledged; null while it is open.
+     */
     private @Nullable Disconnect closing;
 
     private boolean closed;
@@ -118,8 +126,9 @@ final class ClientPublishes implements PacketFramer.Gate {
     }
 
     /**
-     * A PINGREQ may be stuck behind the unread messages, and without a response the client would reconnect. The write
-     * also reveals a client that has left, whose connection would otherwise stay open.
+     * Sends PINGRESPs while reading is paused. A PINGREQ may be stuck behind the unread messages, and without a
+     * response the client would reconnect. The write also reveals a client that has left, whose connection would
+     * otherwise stay open.
      */
     private void answerUnreadPings() {
         if (pingTimer != null) {
@@ -134,7 +143,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         });
     }
 
-    /** An abandoned transfer must not keep its reservation from other clients. */
+    /** Disconnects a client whose large PUBLISH stalls, so that other clients can use its reserved memory. */
     private void watchTransfer() {
         long before = framer.largeBytesRead();
         transferTimer = context.loop().schedule(context.limits().stalled(), () -> {
@@ -208,7 +217,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         }
     }
 
-    /** A packet is malformed or too large. */
+    /** Reports a malformed or oversized packet, and closes the connection. */
     void unreadable(Disconnect reason, String cause) {
         PublishHeader publish = framer.currentPublish();
         if (publish == null) {
@@ -231,7 +240,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         }
     }
 
-    /** Succeeds for any packet ID: the PUBREC may come from an earlier run, whose message is stored. */
+    /** Handles a PUBREL. Any packet ID succeeds, because an earlier run may have stored the message and sent PUBREC. */
     void released(int packetId) {
         session.repeats().release(packetId);
         client.respond(write(Unpooled.buffer(4), MqttMessageType.PUBCOMP, packetId, PubAck.SUCCESS));
@@ -281,7 +290,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         }
     }
 
-    /** Null if it must not be acknowledged. */
+    /** The reason code for an outcome; null if the message must not be acknowledged. */
     private static @Nullable PubAck codeOf(Outcome outcome) {
         return switch (outcome) {
             case ACCEPTED -> PubAck.SUCCESS;

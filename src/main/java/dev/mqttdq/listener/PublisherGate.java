@@ -21,7 +21,7 @@ final class PublisherGate {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
-    /** A destination that is not running must not hold up the others. */
+    /** Limits the wait for the last messages, so that a destination that is not running does not delay the others. */
     private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(2);
 
     private final Sessions sessions;
@@ -39,7 +39,7 @@ final class PublisherGate {
         this.loop = loop;
     }
 
-    /** Null if an authenticated client may connect. */
+    /** Why an authenticated client may not connect; null if it may. */
     @Nullable
     Refusal refusal(ClientName name, ConnectRequest request) {
         if (name.isInstance()) {
@@ -74,7 +74,10 @@ final class PublisherGate {
         return done;
     }
 
-    /** The same for all bridges and queues. The local broker stays reachable until the end. Any thread may call. */
+    /**
+     * Closes the publishers of all bridges and queues, and completes as {@link #closeForDrain} does. The local broker
+     * stays reachable until the end. Any thread may call.
+     */
     CompletableFuture<?> closeForShutdown() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         loop.execute(() -> {

@@ -41,7 +41,7 @@ final class FairQueue<T> {
         return Optional.of(last);
     }
 
-    /** Removes the first element of the next FIFO in turn; empty if the queue is empty. */
+    /** Removes the first element of the next FIFO, round-robin; empty if the queue is empty. */
     synchronized Optional<T> poll() {
         Iterator<Map.Entry<String, Deque<T>>> roundRobin = lines.entrySet().iterator();
         if (!roundRobin.hasNext()) {

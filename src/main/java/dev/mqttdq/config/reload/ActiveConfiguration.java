@@ -9,7 +9,7 @@ public interface ActiveConfiguration {
 
     Configuration current();
 
-    /** Null unless the node name has changed. Its answer can change at any time. */
+    /** The change of the node name; null if there is none. The operator may answer it at any time. */
     default @Nullable NameChange nameChange() {
         return null;
     }

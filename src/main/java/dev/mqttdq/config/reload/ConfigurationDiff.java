@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * resolved settings, including those of the remote, so spelling, order and explicit defaults make no difference.
  *
  * @param bridges the bridges that differ, by name
- * @param queues whether the settings of message queues differ
+ * @param queues whether the settings of message queues or of the listener differ
  */
 public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
 
@@ -24,15 +24,15 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
 
     /** How a bridge has changed, which decides whether it is rebuilt. */
     public enum Kind {
-        /** It was not there; enabled or not. */
+        /** The bridge is new, whether it is enabled or not. */
         ADDED("added"),
-        /** It is no longer there. */
+        /** The bridge is no longer configured. */
         REMOVED("removed"),
-        /** It was enabled and is not any more. */
+        /** The bridge was enabled and is now disabled. */
         DISABLED("disabled"),
         /** Only settings that are read for each message differ, so the connections and the subscription stay. */
         SENDING_ONLY("reconfigured"),
-        /** It has to be stopped and restarted. */
+        /** The bridge has to be stopped and restarted. */
         REBUILD("rebuilt");
 
         private final String word;
@@ -83,7 +83,7 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
         return bridges.isEmpty() && !queues;
     }
 
-    /** Returns the word that the log uses. */
+    /** Summarizes the changes for the log. */
     @Override
     public String toString() {
         Stream<String> changes =
@@ -96,7 +96,7 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
                         .collect(Collectors.joining(", "));
     }
 
-    /** The names of the bridges that have become so. */
+    /** The names of the bridges with this kind of change. */
     public List<String> bridges(Kind kind) {
         return bridges.keySet().stream()
                 .filter(name -> bridges.get(name) == kind)

@@ -96,7 +96,7 @@ public final class ConfigurationLoader {
                 configFile.filter(file -> isService && versions.isEmpty()).map(file -> new LastGoodFile(file, dataDir));
     }
 
-    /** The pods of one site share the configured name, so all but pod 0 append the last part of their own. */
+    /** The pods of one site share the configured name, so all but pod 0 append the suffix of their pod name. */
     private @Nullable String configuredName() {
         String suffix = nonBlank(properties.kubernetes().podName())
                 .map(pod -> "-" + pod.substring(pod.lastIndexOf('-') + 1))
@@ -124,7 +124,7 @@ public final class ConfigurationLoader {
         return site;
     }
 
-    /** Present for the service's file, unless that comes from a ConfigMap. */
+    /** The stored copy of the last good file; empty for a command, a ConfigMap, or without a file. */
     Optional<LastGoodFile> lastGood() {
         return lastGood;
     }
@@ -143,7 +143,7 @@ public final class ConfigurationLoader {
         return ofFile(file, null, variables);
     }
 
-    /** The same for the site with this node name; null for the name that the service would have. */
+    /** Loads a file for the site with this node name; null selects the name that the service would have. */
     public static Configuration ofFile(Path file, @Nullable String node, Function<String, @Nullable String> variables) {
         Map<String, Object> properties = new HashMap<>();
         properties.computeIfAbsent(
@@ -162,7 +162,7 @@ public final class ConfigurationLoader {
         keepSharedSessions = keep;
     }
 
-    /** Present if the file is a key of the service's ConfigMap. */
+    /** The versions of the service's ConfigMap; empty unless the file is one of its keys. */
     Optional<ConfigMapVersions> versions() {
         return versions;
     }

@@ -40,10 +40,12 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
 
 /**
- * Fills {@link MqttDqProperties} at the start and on each {@link RefreshEvent}. An invalid candidate changes nothing:
- * the last good configuration stays active, and the problems are reported until a valid one arrives.
+ * Fills {@link MqttDqProperties} at the start and on each {@link RefreshEvent}. A reload reads the newest version,
+ * validates it, reserves its resources, saves it as the last good one, and then notifies each {@link
+ * ConfigurationListener}. An invalid candidate changes nothing: the last good configuration stays active, and the
+ * problems are reported until a valid one arrives.
  *
- * <p>All changes run on the service's single thread. Reading is thread-safe and never blocks.
+ * <p>All changes run on the service's single thread, {@code configuration}. Reading is thread-safe and never blocks.
  */
 public final class ConfigurationService
         implements ApplicationListener<EnvironmentChangeEvent>,
@@ -66,7 +68,7 @@ public final class ConfigurationService
     private final StartupProperties startedWith;
     private final MqttDqProperties properties;
     private final AtomicBoolean reloadScheduled = new AtomicBoolean();
-    /** Replaced by the application context, if there is one. */
+    /** Delivers refresh events directly to this service, until an application context replaces it. */
     private volatile ApplicationEventPublisher events = event -> onApplicationEvent((RefreshEvent) event);
 
     private volatile boolean holdClusterMode;
@@ -137,9 +139,9 @@ public final class ConfigurationService
     }
 
     /**
-     * Stores and applies the operator's answer.
+     * Stores and applies the operator's answer to {@link #nameQuestion}.
      *
-     * @return completes with the obstacle, if there is one
+     * @return completes with the reason if the answer is refused
      */
     public CompletableFuture<Optional<String>> answerNameChange(NameChange.Answer answer) {
         return call(() -> {
@@ -165,14 +167,17 @@ public final class ConfigurationService
         });
     }
 
-    /** Present while the operator has to say whether this site was renamed or copied. */
+    /** The question whether this site was renamed or copied; empty unless it awaits an answer. */
     public Optional<String> nameQuestion() {
         return Optional.ofNullable(properties.nameChange())
                 .filter(change -> change.answer() == NameChange.Answer.PENDING)
                 .map(change -> change.question(current().nodeName()));
     }
 
-    /** These warnings are not notices, because {@code check} often runs on another machine. */
+    /**
+     * The warnings about this running instance. They are not part of the configuration's notices, because the {@code
+     * check} command prints those, often on another machine.
+     */
     @Override
     public List<String> warnings() {
         Configuration active = current();
@@ -198,7 +203,7 @@ public final class ConfigurationService
         return warnings;
     }
 
-    /** Present while the ConfigMap has changes that only a restart applies. */
+    /** A warning about ConfigMap changes that only a restart applies; empty if there are none. */
     Optional<String> pendingRestart() {
         return Optional.of(loader.startupProperties().changedSince(startedWith))
                 .filter(names -> !names.isEmpty())
@@ -444,7 +449,7 @@ public final class ConfigurationService
             reload.run();
         } catch (RuntimeException | Error e) {
             log.error("Cannot reload the configuration; generation {} stays active", state().generation(), e);
-            // Only its name: the message may quote the file.
+            // The problem omits the exception's message, which may quote the file.
             String name = e.getClass().getName();
             Problem problem = new Problem("configuration", null, "could not be reloaded: " + name);
             recordOutcome(clock.instant(), Reload.Outcome.REJECTED, List.of(problem));

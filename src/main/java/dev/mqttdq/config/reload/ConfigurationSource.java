@@ -20,9 +20,10 @@ interface ConfigurationSource {
     /** Identifies the newest content, valid or not. */
     String fingerprint();
 
-    /** @throws InvalidConfigurationException if it cannot be read or parsed, as the next two methods do */
+    /** @throws InvalidConfigurationException if the version cannot be read or parsed */
     Version newest();
 
+    /** The version that was accepted last. This method and {@link #fallback} fail as {@link #newest} does. */
     Optional<Version> lastGood();
 
     /** When the last good version was stored, if that is known. */
@@ -35,7 +36,7 @@ interface ConfigurationSource {
         return lastGood();
     }
 
-    /** Checks for changes that nothing announces. */
+    /** Checks for changes for which no event arrives, such as an updated ConfigMap mount. */
     default void poll() {}
 
     /** Writes the last good version to the data directory, unless it is stored already. */

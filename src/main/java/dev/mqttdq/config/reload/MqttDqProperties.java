@@ -27,7 +27,8 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 
 /**
  * The active configuration. {@link ConfigurationService} fills it at the start and on each {@link RefreshEvent}, with
- * what {@link ConfigurationLoader} has read. Spring's binder would confuse the bridges {@code a-b} and {@code a_b}.
+ * what {@link ConfigurationLoader} has read. Spring's binder is not used, because it would treat the bridges {@code
+ * a-b} and {@code a_b} as one.
  *
  * <p>A reload replaces all settings at once. To read several sections of the same generation, use {@link #current}.
  * Thread-safe; only the thread of {@link ConfigurationService} writes.
@@ -152,7 +153,7 @@ public final class MqttDqProperties implements ActiveConfiguration {
         return view().tree();
     }
 
-    /** Whether this bean has the value under that property name, which makes it safe to display. */
+    /** Whether {@link #masked} has this value under that property name, which makes it safe to display. */
     public boolean shows(String property, @Nullable Object value) {
         Object shown = view().values().get(property);
         return shown != null && shown.toString().equals(String.valueOf(value));

@@ -85,7 +85,7 @@ final class VersionTracker {
         }
     }
 
-    /** A restart must not apply what a reload would reject. */
+    /** The resource problems that an edit introduces. A restart must not apply what a reload would reject. */
     private List<Problem> regressions(Version lastGood, Configuration loaded) {
         try {
             return loader.resources().introducedAtStart(lastGood.load().get(), loaded);
@@ -124,7 +124,7 @@ final class VersionTracker {
     }
 
     /**
-     * Call before a new tree replaces the file's.
+     * Checks a tree that is about to replace the active file.
      *
      * @throws InvalidConfigurationException if it is empty and the active file is not: a file truncated by a full disk
      *     or a stalled copy must not stop bridges

@@ -117,7 +117,7 @@ public final class ConfiguredRouting implements Routing {
                 configurations.get(), registry.byName(), registry.options().enable());
     }
 
-    /** Forwarders call it too, from their own threads. */
+    /** The routing table, rebuilt if its inputs have changed. Forwarders also call this from their own threads. */
     @SuppressWarnings("ReferenceEquality") // Each change installs a new instance.
     private Table table() {
         Configuration configuration = configurations.get();

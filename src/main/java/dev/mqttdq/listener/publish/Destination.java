@@ -6,11 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Something that takes published messages.
- *
- * @param name of the bridge or queue
- */
+/** A bridge, a queue or the local broker, as the receiver of published messages. */
 public record Destination(Kind kind, String name) {
 
     public static final Destination LOCAL_BROKER = new Destination(Kind.BROKER, BrokerSettings.LOCAL);

@@ -42,10 +42,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class Forwarder implements PublishTarget, ConnectionListener<PublishingConnection> {
 
-    /** A publisher's later acknowledgements wait behind a forwarded message, so the broker gets no longer than this. */
+    /**
+     * How long the broker may be unresponsive before its messages are rejected. The wait is limited, because a
+     * publisher's later acknowledgements queue behind a forwarded message.
+     */
     private static final Duration BROKER_TIMEOUT = Duration.ofSeconds(30);
 
+    /** A message is poison after the broker has closed the connection this often with only it in flight. */
     private static final int MAX_CLOSES_ALONE = 3;
+
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
     private final EventLoop loop;
@@ -54,14 +59,14 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     private final boolean toPeer;
     private final PoisonMessages poison;
 
-    /** The {@link PublishBudget} bounds it. */
+    /** The messages that have not been sent yet. {@link PublishBudget} bounds their size. */
     private final Deque<ForwardedMessage> waiting = new ArrayDeque<>();
 
     private final Set<ForwardedMessage> inFlight = new LinkedHashSet<>();
     private volatile @Nullable PublishingConnection connection;
     private int window;
 
-    /** The last response, or the last time at which the broker was connected and owed none. */
+    /** The time of the last response, or the last time at which the connection was open with nothing in flight. */
     private long responsiveAtNanos;
 
     private volatile boolean unreachable;
@@ -247,7 +252,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         return closed;
     }
 
-    /** Fails all that is unacknowledged. */
+    /** Closes the connection and fails all unacknowledged messages. */
     synchronized void close() {
         if (closed) {
             return;

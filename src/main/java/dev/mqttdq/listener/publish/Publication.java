@@ -1,6 +1,6 @@
 package dev.mqttdq.listener.publish;
 
-/** The fate of one published message, without its content. Confined to the listener's thread. */
+/** The outcome of one published message, without its content. Confined to the listener's thread. */
 public final class Publication {
 
     public enum Outcome {
@@ -9,11 +9,11 @@ public final class Publication {
         ACCEPTED,
         /** The ACL rules do not allow it. */
         DENIED,
-        /** Nothing takes its topic. */
+        /** No destination matches its topic. */
         UNROUTED,
         /** It is stored nowhere, and sending it again would not help. */
         REJECTED,
-        /** A passing problem: the client has to send it again. */
+        /** A transient failure: the client has to resend the message. */
         FAILED
     }
 

@@ -20,13 +20,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PublishBudget {
 
-    /** The objects that accompany a message. */
+    /** The estimated heap of the objects that accompany a message. */
     private static final int OVERHEAD_BYTES = 512;
 
-    /** A larger share would not make one client faster. */
+    /** The limit for one client in a lane. A larger share would not make it faster. */
     private static final long MAX_SHARE_BYTES = 2L << 20;
 
-    /** Beside other uploads, one leaves up to this multiple of its size free, so that smaller packets can pass. */
+    /**
+     * An upload is a large packet that is still arriving. While there are others, it must leave up to this multiple of
+     * its size free, so that smaller packets can pass.
+     */
     private static final int UPLOAD_HEADROOM = 4;
 
     /** Larger wills have lanes of their own, so that they cannot keep ordinary devices from connecting. */
@@ -39,7 +42,7 @@ public final class PublishBudget {
     private final Pool large;
     private final Pool wills;
 
-    /** @param totalBytes for publishes; wills get as much again */
+    /** @param totalBytes the limit for publishes; wills get as much again */
     public PublishBudget(long totalBytes, int smallPacketBytes) {
         this.smallPacketBytes = smallPacketBytes;
         small = new Pool(totalBytes / 3, false);
@@ -107,7 +110,7 @@ public final class PublishBudget {
         final Set<Reservation> waiting = new LinkedHashSet<>();
         long usedBytes;
 
-        /** The part that waits for the destinations, and not for a client. */
+        /** The part of {@link #usedBytes} that is fully received and only waits for the destinations. */
         long decodedBytes;
 
         Lane(Pool pool, Object key) {
@@ -162,7 +165,7 @@ public final class PublishBudget {
         int reservations;
         long usedBytes;
 
-        /** Waits for the client's own earlier messages. */
+        /** The request that waits until the client's earlier messages free enough of this share. */
         @Nullable
         Reservation deferred;
 

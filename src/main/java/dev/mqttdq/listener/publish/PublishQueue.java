@@ -20,15 +20,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Hands the messages of one client to their destinations, in order and in batches. It outlasts a connection, so that a
  * will or a QoS 0 message is neither lost with it nor overtaken by the next one. Confined to the listener's thread.
+ *
+ * <p>A message waits until all its destinations are available, is in flight until all have responded, and then has an
+ * {@link Outcome}. MQTT 3 can refuse a message only by closing the connection, after which the client resends the later
+ * ones too. A message that may be refused in this way is therefore a <i>barrier</i>: later ones wait for its outcome.
  */
 public final class PublishQueue {
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(50);
 
-    /** Far below the largest record of any heap. */
+    /** Storage never rejects a payload of this size, which is far below the record limit at any heap size. */
     private static final int ALWAYS_STORABLE_BYTES = 1 << 20;
 
-    /** The client, as far as its queue concerns it. */
+    /** The session of the client that publishes. */
     public interface Owner {
 
         /** The message as a destination gets it. */
@@ -83,10 +87,10 @@ public final class PublishQueue {
     private final Duration maxWait;
     private final Deque<QueuedPublish> waiting = new ArrayDeque<>(1);
 
-    /** The targets that have had batches since none was in flight. */
+    /** The target that each destination's batches went to. It is looked up again only when no batch is in flight. */
     private final Map<Destination, PublishTarget> inUse = new LinkedHashMap<>(2);
 
-    /** A message in flight whose rejection would close the connection. Later ones wait for its outcome. */
+    /** The barrier that is in flight; null if there is none. */
     private @Nullable QueuedPublish barrier;
 
     private long nextSequence;
@@ -101,9 +105,9 @@ public final class PublishQueue {
     private boolean retryScheduled;
 
     /**
-     * @param fixed the only destination if the client is an instance; null to route by topic
-     * @param maxWait for a destination that is not running; then the client is disconnected, and may find another
-     *     instance
+     * @param fixed the only destination if the client is an mqtt-dq instance; null to route by topic
+     * @param maxWait how long to wait for a destination that is not running; then the client is disconnected, and may
+     *     find another instance
      */
     public PublishQueue(
             Routing routing,
@@ -143,7 +147,7 @@ public final class PublishQueue {
     }
 
     /**
-     * Takes over the reservation. Call {@link #flush} after the last message of a read.
+     * Queues a message and owns its reservation. Call {@link #flush} after the last message of a read.
      *
      * @param closesIfRefused whether the client can only learn of a refusal by a close, and then sends the message
      *     again
@@ -183,7 +187,10 @@ public final class PublishQueue {
         owner.progressed();
     }
 
-    /** A replaced target may yet fail its batches, and later messages must not overtake their repeats. */
+    /**
+     * False while a replaced target has batches in flight. They may still fail, and later messages must not overtake
+     * their retransmissions.
+     */
     private boolean hasStableTargets() {
         if (batchesInFlight == 0) {
             inUse.clear();
@@ -242,7 +249,10 @@ public final class PublishQueue {
         return !destinations.isEmpty();
     }
 
-    /** A broker decides by topic and size, so it would reject a follower that is no smaller as well. */
+    /**
+     * Whether a message must wait. One with the barrier's topic and at least its size may follow it to the local
+     * broker, which decides by topic and size and so would reject both.
+     */
     private boolean waitsForBarrier(QueuedPublish next, List<Destination> destinations) {
         return barrier != null
                 && next.willBeResent()
@@ -283,7 +293,7 @@ public final class PublishQueue {
             retryScheduled = false;
             if (!waiting.isEmpty() && ++retries >= maxWait.dividedBy(RETRY_INTERVAL)) {
                 retries = 0;
-                // Neither a drained destination nor one that an instance has chosen may ever return.
+                // A draining or fixed destination might never become available again, so its messages fail.
                 failWaiting(entry -> fixed != null || routing.draining().contains(unavailable));
                 owner.requestResend(unavailable + " has not been available for " + maxWait.toSeconds() + " s");
             }
@@ -312,7 +322,7 @@ public final class PublishQueue {
             }
             entry.destinationsLeft--;
             if (entry.failed) {
-                // At once, so that a repeat is not taken for a duplicate while another destination is still writing.
+                // Fail now, or a retransmission would count as a duplicate while another destination is still writing.
                 entry.publication.complete(Outcome.FAILED);
             }
             if (entry.destinationsLeft == 0) {
@@ -326,7 +336,10 @@ public final class PublishQueue {
         flush();
     }
 
-    /** Rejecting what one destination has stored would make the client fill that one with duplicates. */
+    /**
+     * Accepts a message that one destination stored, even if another rejected it. A rejection would make the client
+     * resend it, and fill the first destination with duplicates.
+     */
     private void completeStored(QueuedPublish entry, Destination last) {
         if (entry.failed) {
             fail(entry);

@@ -11,13 +11,14 @@ import org.jspecify.annotations.Nullable;
 /** Where published messages go. Called on the listener's thread, and never blocks. */
 public interface Routing {
 
-    /** All that must have a message before it is acknowledged, whether they are running or not. */
+    /** The destinations that must have a message before it is acknowledged, whether they are running or not. */
     List<Destination> destinations(String topic);
 
     /**
-     * Null while it cannot be reached. A target that has failed is never returned again.
+     * The target that stores a destination's messages; null while it is unreachable. A target that has failed is never
+     * returned again.
      *
-     * @param mayRelay whether it may be at another instance
+     * @param mayRelay whether the target may be at another instance
      */
     @Nullable
     PublishTarget target(Destination destination, boolean mayRelay);

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharedBatches {
 
-    /** Storage begins while further sockets are read. */
+    /** A batch is flushed early at this many clients, so that storing begins while further sockets are read. */
     private static final int MAX_CLIENTS = 256;
 
     /** Receives the result for the messages of one client, on the listener's thread. */
     interface Listener {
 
-        /** @param rejected by the index within that client's messages */
+        /** @param rejected the rejected messages, by their index within that client's messages */
         void stored(BitSet rejected, @Nullable Throwable failure);
     }
 
@@ -42,7 +42,10 @@ public final class SharedBatches {
         this.loop = loop;
     }
 
-    /** The queue looks its targets up only then, so that hardly any can stop before it gets the batch. */
+    /**
+     * Schedules a flush. The queue looks up its targets during the flush, which leaves a target little time to stop
+     * before it gets the batch.
+     */
     public void flushAfterThisIteration(PublishQueue queue) {
         if (due.isEmpty()) {
             loop.execute(this::flushDue);

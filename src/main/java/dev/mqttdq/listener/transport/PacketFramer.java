@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Passes one complete, checked packet at a time to the codec. It stops reading in front of a PUBLISH for which there is
  * no memory, so a waiting connection holds little more than one read. Confined to the connection's event loop.
+ *
+ * <p>It reads the CONNECT, is {@linkplain #hold held} during authentication, and is then {@linkplain #open open}. After
+ * an invalid packet, or when the connection is closing, it {@linkplain #discard discards} all input.
  */
 public final class PacketFramer extends ByteToMessageDecoder {
 
@@ -58,7 +61,10 @@ public final class PacketFramer extends ByteToMessageDecoder {
         this.smallBytes = smallBytes;
     }
 
-    /** Belongs next to the socket. Netty's decoders request more input whenever a read has produced no message. */
+    /**
+     * A handler that blocks reads during a pause; add it next to the socket. It is needed because Netty's decoders
+     * request more input whenever a read has produced no message.
+     */
     public ChannelHandler readBlocker() {
         return new ChannelOutboundHandlerAdapter() {
             @Override
@@ -159,7 +165,10 @@ public final class PacketFramer extends ByteToMessageDecoder {
         return in.getUnsignedByte(in.readerIndex()) >> 4 == type.value();
     }
 
-    /** Before authentication the codec has the same limit, and finds the protocol version for the refusal. */
+    /**
+     * Lets the codec refuse an invalid or oversized first packet. It has the same size limit before authentication, and
+     * finds the protocol version for the refusal.
+     */
     private void leaveToCodec(ByteBuf in, List<Object> out) {
         leftToCodec = true;
         out.add(in.readRetainedSlice(in.readableBytes()));
