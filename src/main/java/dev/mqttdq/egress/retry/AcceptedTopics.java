@@ -13,8 +13,10 @@ import java.util.Set;
  */
 public final class AcceptedTopics {
 
-    /** The connect budget needs this long to pay for the next close. */
-    private static final long HEAD_START_NANOS = Duration.ofSeconds(10).toNanos();
+    private static final long HEAD_START_NANOS = Duration.ofSeconds(12).toNanos();
+
+    /** The connect budget has a new token this long before the end. A retry gets it, or new topics would use all. */
+    private static final long RETRY_LEAD_NANOS = Duration.ofSeconds(2).toNanos();
 
     private static final int MAX_TOPICS = 10_000;
 
@@ -60,6 +62,10 @@ public final class AcceptedTopics {
             headStartRequested = false;
             headStartEndNanos = now + HEAD_START_NANOS;
         }
+    }
+
+    public boolean holdsRetries(long now) {
+        return headStartNanos(now) > RETRY_LEAD_NANOS;
     }
 
     /** The rest of the head start; zero or less if there is none. */

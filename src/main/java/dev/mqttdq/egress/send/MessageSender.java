@@ -268,10 +268,10 @@ public final class MessageSender extends Sender<Delivery> {
 
     /** Lets a topic that may close the connection wait for the connect budget, so that the others need not. */
     private boolean parkIfRisky(PartitionFeed feed, StoredMessage stored, long now) {
-        if (acceptedTopics.contains(stored.message().topic()) || canAffordHangUp()) {
+        if (acceptedTopics.contains(stored.message().topic()) || feed.hangUp(stored) != null) {
             return false;
         }
-        if (feed.isUntestedSuspect(stored)) {
+        if (feed.isUntestedSuspect(stored) && !canAffordHangUp()) {
             feed.parkSuspect(stored, HangUp.untested(stored.offset(), RESTRICTED.text(), now));
             return true;
         }

@@ -213,7 +213,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     /** Whether a suspect or a retry may be sent now. */
     protected final boolean canAffordHangUp() {
-        return reconfigured || (hangUps.acceptedTopics().headStartNanos(now()) <= 0 && owner.canAffordHangUp());
+        return reconfigured || (!hangUps.acceptedTopics().holdsRetries(now()) && owner.canAffordHangUp());
     }
 
     protected final HangUp hungUp(HangUpEvidence.Attempt attempt) {
