@@ -79,7 +79,9 @@ record MessageLine(
             if (each >= 0 && each < ' ' && each != '\n' && each != '\r' && each != '\t') {
                 return false;
             }
-            escaped += (each >= 0 && each < ' ') || each == '"' || each == '\\' ? 1 : 0;
+            if ((each >= 0 && each < ' ') || each == '"' || each == '\\') {
+                escaped++;
+            }
         }
         if (payload.length > SMALL_TEXT_BYTES && escaped > payload.length / 3) {
             return false;

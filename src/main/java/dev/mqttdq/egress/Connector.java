@@ -118,7 +118,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
                         .with(options));
     }
 
-    /** A longer transfer allowance applies to a whole connection. */
+    /** A large message that needs a longer timeout must not lengthen that of the other connectors. */
     private boolean needsOwnConnection() {
         return sender.minBytesPerSecond() < ConnectionOptions.DEFAULT.minBytesPerSecond();
     }
@@ -290,7 +290,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         if (!reason.isOwnReconnect() && !reason.isFailedSessionCheck()) {
             context.hangUps().outage(now());
         }
-        // A hang-up has kept what was read ahead, which an overflow could not drop.
+        // A hang-up keeps the read-ahead in memory. Returning it lets a full queue drop those messages in the outage.
         if (sender.isIdle() && sender.backlog() > 0) {
             sender.rewind();
         }

@@ -40,7 +40,9 @@ final class ConnectorHealth {
         this.server = server;
 
         connectionProblem = null;
-        connections += moved ? 0 : 1;
+        if (!moved) {
+            connections++;
+        }
         moving = false;
         return moved;
     }

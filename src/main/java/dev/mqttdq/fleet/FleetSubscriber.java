@@ -65,7 +65,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
     private final SiteTable table;
     private final SiteStore store;
     private final ReceiveBudget budget = new ReceiveBudget(() -> MAX_PENDING_BYTES);
-    private final SupervisedConnection session;
+    private final SupervisedConnection supervisor;
 
     private @Nullable SubscribingConnection connection;
     private long savedChanges;
@@ -82,7 +82,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         table = new SiteTable(configuration.fleet(), MemoryBudget.OF_PROCESS, runtime.wallClock(), nanoTime);
         store = new SiteStore(engine.catalog(), broker.name() + " " + filter);
         String clientId = broker.clientidPrefix() + "fleet-" + ClientIdHash.of(configuration.nodeName());
-        session = SupervisedConnection.subscribing(
+        supervisor = SupervisedConnection.subscribing(
                 new ConnectionLog("Fleet", nanoTime),
                 loop,
                 network.nextIoThread(),
@@ -164,8 +164,8 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
             return;
         }
         problem = "connecting to " + broker.displayName();
-        RenewedFiles.watch(broker, runtime, session::reconnect);
-        session.start();
+        RenewedFiles.watch(broker, runtime, supervisor::reconnect);
+        supervisor.start();
         savePeriodically();
     }
 
@@ -176,17 +176,18 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         subscribe(accepted, filter, refusal -> {
             if (refusal == null) {
                 problem = null;
-                session.progressed();
+                supervisor.progressed();
                 subscribeToReports(accepted);
             } else {
-                session.renew(new RemoteException(
+                supervisor.renew(new RemoteException(
                         RemoteException.Reason.OTHER,
                         "the subscription to " + filter + " was " + refusal.getMessage()));
             }
         });
         loop.schedule(SUBACK_TIMEOUT, () -> {
             if (accepted.equals(connection) && problem != null) {
-                session.renew(new RemoteException(RemoteException.Reason.TIMEOUT, "no response to the subscription"));
+                supervisor.renew(
+                        new RemoteException(RemoteException.Reason.TIMEOUT, "no response to the subscription"));
             }
         });
     }
@@ -265,7 +266,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
                     () -> {
                         stopped = true;
                         connection = null;
-                        session.stop();
+                        supervisor.stop();
                         save();
                     },
                     STOP_TIMEOUT);

@@ -267,7 +267,9 @@ final class SiteTable {
         bridges = total;
         bytes = totalBytes;
         sites.put(site.name(), site);
-        changes += site.equals(known) ? 0 : 1;
+        if (!site.equals(known)) {
+            changes++;
+        }
         return true;
     }
 

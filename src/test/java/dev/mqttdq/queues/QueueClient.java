@@ -38,7 +38,7 @@ final class QueueClient implements Subscriber, AutoCloseable {
     }
 
     @Override
-    public Answer offer(Delivery delivery, Runnable roomAgain) {
+    public Answer offer(Delivery delivery, Runnable onCapacity) {
         received.add(delivery);
         if (!silent) {
             delivery.answer().accept(true);

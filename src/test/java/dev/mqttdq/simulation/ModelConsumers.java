@@ -74,7 +74,7 @@ final class ModelConsumers {
                     }
 
                     @Override
-                    public Answer offer(Delivery delivery, Runnable roomAgain) {
+                    public Answer offer(Delivery delivery, Runnable onCapacity) {
                         Message message = ledger.of(delivery.message().payload());
                         ledger.sent(message);
                         ledger.rejected(message);
@@ -103,7 +103,7 @@ final class ModelConsumers {
         }
 
         @Override
-        public Answer offer(Delivery delivery, Runnable roomAgain) {
+        public Answer offer(Delivery delivery, Runnable onCapacity) {
             if (since != connection) {
                 return Answer.NO_ROOM;
             }

@@ -50,7 +50,7 @@ class QueueLimitScenariosTest implements QueueSubscriptions.Subscriber {
     }
 
     @Override
-    public Answer offer(Delivery delivery, Runnable roomAgain) {
+    public Answer offer(Delivery delivery, Runnable onCapacity) {
         offered.add(delivery);
         return Answer.SENT;
     }

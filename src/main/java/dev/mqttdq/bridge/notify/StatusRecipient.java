@@ -48,7 +48,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
     private final String name;
     private final BrokerSettings broker;
     private final ClientRuntime runtime;
-    private final SupervisedConnection session;
+    private final SupervisedConnection supervisor;
     private final String topic;
     private final boolean retained;
 
@@ -94,7 +94,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
                 : null;
         will = limits == null || limits.wills() ? new Will(topic, offlineMessage) : null;
         ConnectionListener<PublishingConnection> listener = this;
-        session = SupervisedConnection.publishing(
+        supervisor = SupervisedConnection.publishing(
                 new ConnectionLog(channel.label() + " messages", runtime.loop()::nanoTime),
                 runtime.loop(),
                 runtime.network().nextIoThread(),
@@ -116,7 +116,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
     }
 
     Stream<String> warnings() {
-        Stream<String> wait = Stream.ofNullable(session.budgetWait())
+        Stream<String> wait = Stream.ofNullable(supervisor.budgetWait())
                 .map(text ->
                         "notify.at: the connection for status messages to %s closes repeatedly, and is %s; check that no other site has this node name"
                                 .formatted(broker.displayName(), text));
@@ -131,9 +131,9 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
                     broker.server());
             return;
         }
-        RenewedFiles.watch(broker, runtime, session::reconnect);
+        RenewedFiles.watch(broker, runtime, supervisor::reconnect);
         runtime.network().setSharedWill(broker, will);
-        session.start();
+        supervisor.start();
     }
 
     @Override
@@ -148,7 +148,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
         connection = null;
         if (ending) {
             // A reconnect would publish the online status again.
-            session.stop();
+            supervisor.stop();
         }
     }
 
@@ -159,7 +159,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
         }
         long now = runtime.loop().nanoTime();
         if (awaitingSince != null && now - awaitingSince >= ACK_TIMEOUT.toNanos() && !current.isTransferring()) {
-            session.renew(new RemoteException(Reason.TIMEOUT, "no acknowledgement of a status message"));
+            supervisor.renew(new RemoteException(Reason.TIMEOUT, "no acknowledgement of a status message"));
             return;
         }
         if (awaitingSince == null) {
@@ -183,7 +183,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
     private void responded(String to, @Nullable RemoteException refusal) {
         awaitingSince = null;
         if (refusal == null) {
-            session.progressed();
+            supervisor.progressed();
             denials.remove(to);
         } else if (refusal.reason() == Reason.REASON_CODE) {
             String warning =
@@ -226,9 +226,9 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
 
     void stop() {
         if (needsWill) {
-            session.abort();
+            supervisor.abort();
         } else {
-            session.stop();
+            supervisor.stop();
         }
         runtime.network().setSharedWill(broker, null);
     }

@@ -38,7 +38,7 @@ public final class MessageSender extends Sender<Delivery> {
 
     private static final long SLOT_CHECK_NANOS = Duration.ofMillis(250).toNanos();
 
-    /** A short restriction is over before anyone needs to know. */
+    /** The status reports that messages are sent one at a time only if that lasts this long. */
     private static final long RESTRICTION_VISIBLE_NANOS = Duration.ofSeconds(5).toNanos();
 
     private static final DeliveryProblem RESTRICTED = new DeliveryProblem(
@@ -119,7 +119,7 @@ public final class MessageSender extends Sender<Delivery> {
 
     private Map<Runnable, HangUp> awaitingSlot() {
         Map<Runnable, HangUp> parked = new LinkedHashMap<>();
-        // A slot that cannot be used now would add to a later one.
+        // A restricted sender could not use its slot now, and would later send two retries in one interval.
         if (!isRestricted()) {
             feeds.forEach(feed -> parked.putAll(feed.awaitingSlot()));
         }

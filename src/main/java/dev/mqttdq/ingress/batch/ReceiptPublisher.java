@@ -40,7 +40,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
     /** A pending entry takes about as much memory as this many characters of a topic. */
     private static final int CHARS_PER_ENTRY = 100;
 
-    private final SupervisedConnection session;
+    private final SupervisedConnection supervisor;
     private final EventLoop loop;
     private final SourceMonitor monitor;
     private final String receiver;
@@ -59,7 +59,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
         receiver = BatchHeader.newStreamId(runtime.network().random());
         BrokerSettings source = subscription.source();
         String clientId = source.clientidPrefix() + "receipts-" + ClientIdHash.of(subscription.clientId());
-        session = SupervisedConnection.publishing(
+        supervisor = SupervisedConnection.publishing(
                         new ConnectionLog(subscription.bridge(), loop::nanoTime),
                         loop,
                         runtime.network().nextIoThread(),
@@ -71,7 +71,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
                         this)
                 .carrying(() -> inflight > 0 || !pending.isEmpty())
                 .guardedBy(runtime.lease());
-        RenewedFiles.watch(source, runtime, session::reconnect);
+        RenewedFiles.watch(source, runtime, supervisor::reconnect);
     }
 
     void add(String batchTopic, Receipt.StreamReport entry) {
@@ -93,7 +93,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
         if (pending.isEmpty() || stopped) {
             return;
         }
-        session.start();
+        supervisor.start();
         PublishingConnection open = connection;
         while (open != null && inflight < MAX_INFLIGHT && !pending.isEmpty()) {
             String batchTopic = pending.keySet().iterator().next();
@@ -123,7 +123,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
                 rejection -> loop.execute(() -> {
                     if (open.equals(connection)) {
                         inflight--;
-                        session.progressed();
+                        supervisor.progressed();
                         if (rejection != null) {
                             monitor.receiptFailed(
                                     "a receipt for " + Printable.of(topic) + " was " + rejection.getMessage());
@@ -149,6 +149,6 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
     void stop() {
         stopped = true;
         connection = null;
-        session.stop();
+        supervisor.stop();
     }
 }

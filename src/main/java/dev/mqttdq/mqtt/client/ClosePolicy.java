@@ -81,13 +81,15 @@ public final class ClosePolicy {
     private final BackOff backOff;
     private final Workload workload;
 
-    // Of the current connection, or of the wait for the next.
+    // These describe the current connection, or the wait for the next.
     private State state = State.UNREACHABLE;
     private long sinceNanos;
     private Duration delay = Duration.ZERO;
+
+    /** False if the close interrupted a SUBSCRIBE, which might close a shared connection again. */
     private boolean mayRejoin;
 
-    // Across connections.
+    // These count across connections.
     private int unprovenConnections;
     private int failedAttempts;
     private int countedCloses;

@@ -65,7 +65,7 @@ public final class SupervisedConnection {
 
     private static final Duration CONFLICT_VISIBLE = Duration.ofMillis(1_200);
 
-    private final ConnectionLog changes;
+    private final ConnectionLog connectionLog;
     private final EventLoop loop;
     private final IoThread ioThread;
 
@@ -83,17 +83,17 @@ public final class SupervisedConnection {
     private int rotation;
     private @Nullable Future<?> timer;
 
-    // Of the current attempt or connection.
+    // These belong to the current attempt or connection.
     private @Nullable Attempt<?> attempt;
     private @Nullable ServerProbes probes;
     private long connectedSince;
 
-    // Of the latest attempt's broker and client ID. An auxiliary connection has only a budget.
+    // These belong to the latest attempt's broker and client ID. An auxiliary connection has only a budget.
     private @Nullable BrokerWatch watch;
     private @Nullable ConnectBudget budget;
     private @Nullable ConnectThrottle throttle;
 
-    // Of the last disconnect.
+    // These describe the last disconnect.
     private ClosePolicy.Action action = ClosePolicy.Action.RESEND;
     private @Nullable LinkWarning diagnosis;
     private volatile @Nullable String budgetWait;
@@ -114,14 +114,14 @@ public final class SupervisedConnection {
             boolean watched) {}
 
     private SupervisedConnection(
-            ConnectionLog changes,
+            ConnectionLog connectionLog,
             EventLoop loop,
             IoThread ioThread,
             Supplier<ConnectionSettings> settings,
             BackOff backOff,
             Role<?> role) {
         this.ioThread = ioThread;
-        this.changes = changes;
+        this.connectionLog = connectionLog;
         this.loop = loop;
         this.settings = settings;
         this.backOff = backOff;
@@ -129,25 +129,25 @@ public final class SupervisedConnection {
         policy = new ClosePolicy(backOff, Workload.UNKNOWN);
     }
 
-    /** A session that only publishes. The settings are read before each attempt. */
+    /** Creates a connection that only publishes. The settings are read before each attempt. */
     public static SupervisedConnection publishing(
-            ConnectionLog changes,
+            ConnectionLog connectionLog,
             EventLoop loop,
             IoThread ioThread,
             Supplier<ConnectionSettings> settings,
             BackOff backOff,
             ConnectionListener<PublishingConnection> listener) {
         return new SupervisedConnection(
-                changes, loop, ioThread, settings, backOff, new Role<>(ioThread::publisher, listener, true));
+                connectionLog, loop, ioThread, settings, backOff, new Role<>(ioThread::publisher, listener, true));
     }
 
     /**
-     * A session that only receives, within a memory budget. The settings are read before each attempt.
+     * Creates a connection that only receives, within a budget. The settings are read before each attempt.
      *
      * @param member null if the client ID is never shared
      */
     public static SupervisedConnection subscribing(
-            ConnectionLog changes,
+            ConnectionLog connectionLog,
             EventLoop loop,
             IoThread ioThread,
             Supplier<ConnectionSettings> settings,
@@ -160,7 +160,7 @@ public final class SupervisedConnection {
                 (current, events) -> ioThread.subscriber(current, member, budget, events, messages),
                 listener,
                 member != null);
-        return new SupervisedConnection(changes, loop, ioThread, settings, backOff, role);
+        return new SupervisedConnection(connectionLog, loop, ioThread, settings, backOff, role);
     }
 
     /** Lets the user's messages count at a close. Call it before the start. */
@@ -197,7 +197,7 @@ public final class SupervisedConnection {
         loop.assertOnLoop();
         cancelTimers();
         budgetWait = null;
-        changes.stopped(this);
+        connectionLog.stopped(this);
         Attempt<?> last = attempt;
         attempt = null;
         if (last != null) {
@@ -292,7 +292,7 @@ public final class SupervisedConnection {
             openConnection();
             return;
         }
-        // After a lost lease, the session waits here until its owner stops it.
+        // After a lost lease, the connection waits here until its owner stops it.
         confirmed.thenRun(() -> loop.execute(() -> {
             if (state == State.CONNECTING && requested == confirmations) {
                 openConnection();
@@ -353,7 +353,7 @@ public final class SupervisedConnection {
         outageReported = false;
         log.debug("{}: connected", which.settings.clientId());
         ServerAddress server = which.connection.server();
-        changes.connected(this, server);
+        connectionLog.connected(this, server);
         startProbes(which.settings, server, connack.features().version());
         connectedSince = loop.nanoTime();
         policy.connected(connectedSince);
@@ -364,7 +364,7 @@ public final class SupervisedConnection {
         // Another user may have opened a shared connection, at another server than this attempt's.
         int position = Math.max(0, inUse.servers().indexOf(server));
         rotation += position - Math.floorMod(rotation, inUse.servers().size());
-        probes = new ServerProbes(loop, ioThread, changes, lease);
+        probes = new ServerProbes(loop, ioThread, connectionLog, lease);
         if (position > 0) {
             probes.watchPrimary(
                     inUse,
@@ -398,7 +398,7 @@ public final class SupervisedConnection {
         if (budget != null) {
             budget.report(decision.state());
         }
-        changes.disconnected(this, which.settings.server(), reason);
+        connectionLog.disconnected(this, which.settings.server(), reason);
         outageReported = !wasConnected;
         diagnose(reason.disconnect());
         pollAfter(decision.delay(), () -> retry(which.settings));
@@ -462,7 +462,7 @@ public final class SupervisedConnection {
         if (!outageReported) {
             outageReported = true;
             RemoteException reason = new RemoteException(cause.reason(), String.valueOf(cause.getMessage()));
-            changes.disconnected(this, next.server(), reason);
+            connectionLog.disconnected(this, next.server(), reason);
             role.listener().disconnected(reason);
         }
     }

@@ -80,11 +80,11 @@ public final class Consumer {
     }
 
     /** Sends a message. A consumer that had no room restarts with small batches. */
-    Answer offer(Delivery delivery, long now, Runnable roomAgain) {
+    Answer offer(Delivery delivery, long now, Runnable onCapacity) {
         Answer answer = Answer.NO_ROOM;
         try {
             if (subscriber != null) {
-                answer = subscriber.offer(delivery, roomAgain);
+                answer = subscriber.offer(delivery, onCapacity);
             }
         } catch (RuntimeException e) {
             log.error("Cannot dispatch a message to {}; please report this bug", clientId, e);

@@ -49,9 +49,9 @@ public interface QueueSubscriptions {
         /**
          * Sends a message, or returns why it cannot.
          *
-         * @param roomAgain to be run from any thread when there is room after {@code NO_ROOM}; does not block
+         * @param onCapacity to be run from any thread when there is room after {@code NO_ROOM}; does not block
          */
-        Answer offer(Delivery delivery, Runnable roomAgain);
+        Answer offer(Delivery delivery, Runnable onCapacity);
     }
 
     /** A client's maximum messages in flight and maximum packet size. */

@@ -49,7 +49,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     private final QueueTopic topic;
     private final Subscriber consumer;
     private final EventLoop loop;
-    private final SupervisedConnection session;
+    private final SupervisedConnection supervisor;
     private final ReceiveBudget held = new ReceiveBudget(() -> HELD_BYTES);
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private final CompletableFuture<Void> quiet = new CompletableFuture<>();
@@ -77,7 +77,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
                 username, wish.capacity().window(), wish.capacity().packetSize());
         ConnectionSettings settings = ConnectionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry())
                 .with(ConnectionOptions.DEFAULT.with(ConnectionOptions.Feature.ANNOUNCE_PACKET_LIMIT, true));
-        session = SupervisedConnection.subscribing(
+        supervisor = SupervisedConnection.subscribing(
                 changes,
                 loop,
                 ioThread,
@@ -87,13 +87,13 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
                 new BackOff(Duration.ofSeconds(1), BackOff.STEADY, network.random()),
                 this,
                 this);
-        loop.execute(session::start);
+        loop.execute(supervisor::start);
     }
 
     /** The peer redelivers unacknowledged messages to others. */
     public void end() {
         loop.execute(() -> {
-            session.stop();
+            supervisor.stop();
             waiting.clear();
         });
         loop.close();
@@ -119,9 +119,9 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
                 suback -> loop.execute(() -> {
                     RemoteException refusal = suback.refusal();
                     if (refusal == null) {
-                        session.progressed();
+                        supervisor.progressed();
                     } else {
-                        session.renew(refusal);
+                        supervisor.renew(refusal);
                     }
                 }));
     }

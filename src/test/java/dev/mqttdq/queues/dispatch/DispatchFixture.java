@@ -134,7 +134,7 @@ public final class DispatchFixture {
         int capacity = Integer.MAX_VALUE;
         LongPredicate tooLarge = offset -> false;
         int refused;
-        Runnable roomAgain = () -> {};
+        Runnable onCapacity = () -> {};
         private int answered;
 
         private Client(String name) {
@@ -150,13 +150,13 @@ public final class DispatchFixture {
         }
 
         @Override
-        public Answer offer(Delivery delivery, Runnable roomAgain) {
+        public Answer offer(Delivery delivery, Runnable onCapacity) {
             if (tooLarge.test(delivery.offset())) {
                 refused++;
                 return Answer.TOO_LARGE;
             }
             if (capacity == 0) {
-                this.roomAgain = roomAgain;
+                this.onCapacity = onCapacity;
                 return Answer.NO_ROOM;
             }
             capacity--;

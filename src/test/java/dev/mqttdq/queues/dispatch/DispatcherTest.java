@@ -702,7 +702,7 @@ class DispatcherTest {
         queue.publish(1);
 
         client.capacity = 1;
-        client.roomAgain.run();
+        client.onCapacity.run();
         queue.loop.run();
 
         assertThat(client.offsets()).containsExactly(0L);
