@@ -226,11 +226,13 @@ final class IneffectiveSettings {
                                 .anyMatch(MessageQueuesSettings.Rule::publish))
                 || configuration.notifying().at().contains(broker.name());
         String asSource = "a bridge that has this remote as its source";
+        // A profile lowers subscribe_qos to its own limit, although the user has not set it.
+        boolean qosOfProfile = broker.profile() != null
+                && broker.subscribeQos()
+                        == broker.profileLimits().limitsOf(broker.profile()).qos();
         return List.of(
-                new Rule<>(
-                        "subscribe_qos|retain_handling|receive_maximum|max_packet_size|watch_drops",
-                        any -> subscribes,
-                        asSource),
+                new Rule<>("subscribe_qos", any -> subscribes || qosOfProfile, asSource),
+                new Rule<>("retain_handling|receive_maximum|max_packet_size|watch_drops", any -> subscribes, asSource),
                 new Rule<>(
                         "retain_handling",
                         any -> broker.isLocal()
