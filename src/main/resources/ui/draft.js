@@ -130,17 +130,21 @@ export function blank(tree, section) {
 
 /** [section, name] of what a problem's key stands for; null where it is nothing that has a form. */
 export function placeOf(problem) {
-  const [section, name] = problem.key.split('.');
-  if (section === 'queues' && name === LISTENER) {
+  const [section, name] = keyOf(problem).split('.');
+  if (section === LISTENER) {
     return [LISTENER, LISTENER];
   }
   return section === LOCAL ? [LOCAL, LOCAL] : section in SECTIONS && name ? [section, name] : null;
 }
 
+/** A problem's key as users write it. The API has the listener's settings below `queues`. */
+export const keyOf = problem => problem.key.replace(/^queues\.listener\b/, LISTENER);
+
 /** The problems of one item by the field's key; '' for the item itself. */
 export function problemsOf(problems, section, name) {
-  const path = section === LOCAL ? LOCAL : section === LISTENER ? 'queues.listener' : `${section}.${name}`;
+  const path = section === LOCAL || section === LISTENER ? section : `${section}.${name}`;
   return new Map(problems
+    .map(problem => ({...problem, key: keyOf(problem)}))
     .filter(({key}) => key === path || key.startsWith(`${path}.`))
     .map(({key, allowed}) => [key.slice(path.length + 1), allowed]));
 }

@@ -1,6 +1,6 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
 import {parse} from './configuration.js';
-import {placeOf} from './draft.js';
+import {keyOf, placeOf} from './draft.js';
 import {some} from './format.js';
 import {waiting} from './history.js';
 import {Forms, address} from './items.js';
@@ -105,8 +105,8 @@ function Banners({config: {base, readOnly, conflict, failure, problems, changed,
           ${problems.map(problem => html`
             <li key=${problem.key}>
               ${placeOf(problem)
-                ? html`<a href=${address(...placeOf(problem))}><code>${problem.key}</code></a>`
-                : html`<code>${problem.key}</code>`} ${problem.allowed}
+                ? html`<a href=${address(...placeOf(problem))}><code>${keyOf(problem)}</code></a>`
+                : html`<code>${keyOf(problem)}</code>`} ${problem.allowed}
             </li>`)}
         </ul>
       </div>`}`;

@@ -1,4 +1,5 @@
 import {html, useCallback, useEffect, useState} from './vendor/preact-htm.js';
+import {keyOf} from './draft.js';
 import * as api from './api.js';
 import {moment} from './format.js';
 import {Confirm} from './parts.js';
@@ -16,7 +17,7 @@ export function Versions({config, bridges, plan: Plan, done}) {
       await action();
       setFailure(null);
     } catch (refusal) {
-      setFailure(refusal.problems?.[0] ? `${refusal.problems[0].key} ${refusal.problems[0].allowed}` : refusal.message);
+      setFailure(refusal.problems?.[0] ? `${keyOf(refusal.problems[0])} ${refusal.problems[0].allowed}` : refusal.message);
     }
   }, []);
 
