@@ -92,7 +92,9 @@ class HangUpEvidenceTest {
             switch (random.nextInt(40)) {
                 case 0 -> {
                     policy.retryAccepted(
-                            new HangUp(0, 1, new HangUp.Evidence(now, 0, 0, 1), now, now, Long.MAX_VALUE, true, ""), 0, now);
+                            new HangUp(0, 1, new HangUp.Evidence(now, 0, 0, 1), now, now, Long.MAX_VALUE, true, ""),
+                            0,
+                            now);
                     suspects.values().forEach(suspect -> suspect.unstable = true);
                 }
                 case 1, 2 -> {

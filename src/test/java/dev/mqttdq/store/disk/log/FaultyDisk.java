@@ -31,6 +31,9 @@ public final class FaultyDisk implements Disk {
     public interface Watcher {
         default void beforeWrite(Path file, long position, ByteBuffer bytes) throws IOException {}
 
+        /** A failing write is about to leave a part of its bytes. */
+        default void beforeTornWrite(Path file) throws IOException {}
+
         /** How many of the bytes a write at a position takes. */
         default int writableBytes(int offered) {
             return offered;
@@ -195,6 +198,7 @@ public final class FaultyDisk implements Disk {
         @Override
         public synchronized int write(ByteBuffer source, long position) throws IOException {
             if (disk.fails()) {
+                disk.watcher.beforeTornWrite(file);
                 channel.write(source.slice(source.position(), source.remaining() / 2), position);
                 throw disk.failure();
             }

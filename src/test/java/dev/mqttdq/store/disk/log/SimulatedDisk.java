@@ -11,6 +11,7 @@ import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.engine.LogStore;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -75,12 +76,36 @@ public final class SimulatedDisk {
         /** The pages written since the last fsync, even with the same content. */
         private final BitSet dirty = new BitSet();
 
+        /** False after a change that {@link #dirty} does not record. */
+        private boolean onlyDirtyPagesDiffer;
+
         private final BitSet unreadable = new BitSet();
         /** Of a journal: whether the latest entries were written beyond its first page. */
         private boolean beyondFirstPage;
 
         Inode(Path link) {
             this.link = link;
+        }
+
+        /** Reading a whole journal at each fsync would take a third of a simulation's time. */
+        void sync(Path file) throws IOException {
+            if (onlyDirtyPagesDiffer && isJournal(file) && Files.size(file) >= synced.length) {
+                try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "r")) {
+                    if (content.length() > synced.length) {
+                        synced = Arrays.copyOf(synced, (int) content.length());
+                    }
+                    for (int page :
+                            dirty.get(0, pageAfter(synced.length)).stream().toArray()) {
+                        int start = page * PAGE_BYTES;
+                        content.seek(start);
+                        content.readFully(synced, start, Math.min(PAGE_BYTES, synced.length - start));
+                    }
+                }
+            } else {
+                synced = Files.readAllBytes(file);
+            }
+            dirty.clear();
+            onlyDirtyPagesDiffer = true;
         }
     }
 
@@ -138,7 +163,18 @@ public final class SimulatedDisk {
             }
 
             @Override
+            public void beforeOpen(Path file) throws IOException {
+                changeUntracked(file);
+            }
+
+            @Override
+            public void beforeTornWrite(Path file) throws IOException {
+                changeUntracked(file);
+            }
+
+            @Override
             public void beforeTruncate(Path file, long size) throws IOException {
+                changeUntracked(file);
                 if (image == null && isJournal(file)) {
                     inode(file).beyondFirstPage = false;
                 }
@@ -171,9 +207,7 @@ public final class SimulatedDisk {
             public void beforeForce(Path file) throws IOException {
                 requireWorking(file);
                 if (isAliveAfterCountdown()) {
-                    Inode inode = inode(file);
-                    inode.synced = Files.readAllBytes(file);
-                    inode.dirty.clear();
+                    inode(file).sync(file);
                 }
             }
 
@@ -205,6 +239,13 @@ public final class SimulatedDisk {
                 }
             }
         });
+    }
+
+    private void changeUntracked(Path file) throws IOException {
+        Inode known = Files.exists(file) ? inodes.get(key(file)) : null;
+        if (known != null) {
+            known.onlyDirtyPagesDiffer = false;
+        }
     }
 
     private static boolean isJournal(Path file) {
@@ -462,6 +503,7 @@ public final class SimulatedDisk {
     private void restore(Path path, Survivor survivor) throws IOException {
         if (survivor.node instanceof Inode file) {
             link(Files.write(path, survivor.content), file);
+            file.onlyDirtyPagesDiffer = false;
             file.synced = powerFailed ? survivor.content : file.synced;
         } else if (survivor.node instanceof Directory directory) {
             directories.put(Files.createDirectory(path), directory);
