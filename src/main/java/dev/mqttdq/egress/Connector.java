@@ -260,6 +260,11 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
     }
 
     @Override
+    public void linkProgressed() {
+        supervisor.linkProgressed();
+    }
+
+    @Override
     public boolean canAffordHangUp() {
         return supervisor.canAffordHangUp();
     }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Random;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -120,6 +121,43 @@ class FlappingLinkScenariosTest {
         int before = site.connectionAttempts;
         site.runUntil(ofMinutes(2), () -> site.bridge("up").counts().publish() == 1);
         assertThat(site.connectionAttempts - before).isLessThanOrEqualTo(8);
+    }
+
+    /** The cuts do not wait for a connection, so one that has waited for a token gets only the time until the next. */
+    @ParameterizedTest
+    @CsvSource({"25, 1, ''", "25, 1, batch.topic = b", "450, 2, ''"})
+    void liveTrafficDoesNotWaitForTokens(int latencyMillis, int qos, String setting) throws IOException {
+        site.uplink = new Link(site.scheduler, site.gateway, ofMillis(latencyMillis));
+        site.start(UP + "bridges.up { %s }".formatted(setting));
+        site.run(ofSeconds(5));
+        cutRepeatedly(new Random(8));
+
+        publishLive(240, qos);
+        site.run(ofSeconds(2));
+
+        assertThat(qos == 2 ? delivered().size() : site.bridge("up").counts().publish())
+                .isEqualTo(240);
+    }
+
+    private void cutRepeatedly(Random random) {
+        site.scheduler.after(ofMillis(500 + random.nextInt(3_500)), () -> {
+            site.uplink.cut();
+            cutRepeatedly(random);
+        });
+    }
+
+    @Test
+    void pubrecsAloneDoNotKeepReconnectsFree() throws IOException {
+        site.start(UP + "bridges.up { pool_size = 1, remote_session = clean }");
+        site.run(ofSeconds(5));
+        site.uplink.onConnect = connection -> site.scheduler.after(ofMillis(1_400), connection::reset);
+        site.uplink.cut();
+        publishLive(240, 2);
+        int before = site.connectionAttempts;
+
+        publishLive(600, 2);
+
+        assertThat(site.connectionAttempts - before).isBetween(1, 5 * 8);
     }
 
     /** Each cut comes half a round trip after the message is sent. */

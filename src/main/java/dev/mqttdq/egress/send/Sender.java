@@ -53,6 +53,9 @@ public abstract class Sender<T extends Transmission> implements Workload {
         /** The remote has accepted or rejected a packet. */
         void remoteResponded();
 
+        /** A QoS 2 packet has its PUBREC. */
+        void linkProgressed();
+
         boolean suspendSession();
 
         boolean canAffordHangUp();
@@ -389,6 +392,13 @@ public abstract class Sender<T extends Transmission> implements Workload {
     final void leftLink(LinkShare.Sent sent, boolean acknowledged) {
         link.complete(sent, acknowledged && sent.atNanos() - connectedAt >= 0);
         pump.runSoon();
+    }
+
+    /** A remote that closes on every PUBREL soon parks a topic, and from then on earns no free reconnects. */
+    final void receivedPubrec() {
+        if (retrySlots.parkedTopics() == 0) {
+            owner.linkProgressed();
+        }
     }
 
     static boolean isResponse(@Nullable PublishFailure failure) {

@@ -83,6 +83,8 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         if (state == State.IN_FLIGHT && publish.qos() == Qos.AT_MOST_ONCE && !writtenQos0) {
             writtenQos0 = true;
             sender.window.qos0Written();
+        } else if (onLink && publish.qos() == Qos.EXACTLY_ONCE) {
+            sender.receivedPubrec();
         }
         leaveLink(true);
     }

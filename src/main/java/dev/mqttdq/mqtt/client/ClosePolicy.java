@@ -58,7 +58,7 @@ public final class ClosePolicy {
     record Decision(State state, Duration delay, Action action) {}
 
     static final Duration PROVEN_AFTER = Duration.ofSeconds(60);
-    private static final Duration QUICK_DELAY = Duration.ofMillis(250);
+    static final Duration QUICK_DELAY = Duration.ofMillis(250);
 
     /** This many connections in a row may end without an acknowledgement before the delay grows. */
     private static final int QUICK_RECONNECTS = 8;

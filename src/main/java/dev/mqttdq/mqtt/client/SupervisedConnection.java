@@ -246,6 +246,11 @@ public final class SupervisedConnection {
     public void progressed() {
         loop.assertOnLoop();
         policy.progressed();
+        linkProgressed();
+    }
+
+    /** The link has carried a message, even if its exchange is incomplete. Only the connect budget counts that. */
+    public void linkProgressed() {
         if (budget != null) {
             budget.progressed();
         }

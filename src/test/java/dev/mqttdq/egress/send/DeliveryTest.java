@@ -97,6 +97,9 @@ class DeliveryTest {
         public void remoteResponded() {}
 
         @Override
+        public void linkProgressed() {}
+
+        @Override
         public boolean suspendSession() {
             return false;
         }
