@@ -28,7 +28,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Counts what this service and mosquitto's bridge deliver over links that are cut again and again. Each has a link of
- * its own, and those of a row are cut at the same moments. All rows run at once, because they mostly wait.
+ * its own, and those of a row are cut at the same moments. The rows of one cut interval run at once. All together
+ * would saturate two processors, which lengthens every round trip.
  */
 final class FlappingLinkBench {
 
@@ -169,10 +170,16 @@ final class FlappingLinkBench {
     private final List<Flow> flows = new ArrayList<>();
 
     static void print(int seconds) throws Exception {
+        for (int lifetime : List.of(2, 10, 60)) {
+            print(seconds, lifetime);
+        }
+    }
+
+    private static void print(int seconds, int lifetime) throws Exception {
         Path data = Files.createTempDirectory("flapping-bench");
         FlappingLinkBench bench = new FlappingLinkBench();
         try (Mosquitto remote = broker("")) {
-            bench.createFlows(remote);
+            bench.createFlows(remote, lifetime);
             bench.run(remote, data.resolve("data"), seconds);
         } finally {
             for (Flow flow : bench.flows) {
@@ -186,16 +193,14 @@ final class FlappingLinkBench {
         return LinkBench.broker(DEFAULT_INFLIGHT, "set_tcp_nodelay true", bridges);
     }
 
-    private void createFlows(Mosquitto remote) throws IOException {
+    private void createFlows(Mosquitto remote, int lifetime) throws IOException {
         for (Variant variant : Variant.values()) {
             for (boolean backlog : List.of(false, true)) {
                 for (int rttMillis : List.of(50, 600)) {
-                    for (int lifetime : List.of(2, 10, 60)) {
-                        Conditions conditions = new Conditions(lifetime, rttMillis, backlog);
-                        flows.add(new Flow(conditions, variant, true, remote));
-                        if (variant.peer() == variant) {
-                            flows.add(new Flow(conditions, variant, false, remote));
-                        }
+                    Conditions conditions = new Conditions(lifetime, rttMillis, backlog);
+                    flows.add(new Flow(conditions, variant, true, remote));
+                    if (variant.peer() == variant) {
+                        flows.add(new Flow(conditions, variant, false, remote));
                     }
                 }
             }
