@@ -144,12 +144,12 @@ class KafkaFailoverIT {
                         site.any().process().json("/status").path("status").asString())
                 .as("%s", site.any().process().json("/bridges"))
                 .isEqualTo("ok"));
+        // Only the polls of the broker's drop counter may unsubscribe. The filter is logged on the next line.
+        assertThat(site.local.log()).doesNotContainPattern("UNSUBSCRIBE from .*\n\\d+: \t[^$]");
         assertThat(site.local
                         .log()
                         .lines()
-                        .filter(line -> line.contains("UNSUBSCRIBE")
-                                || line.contains("$share")
-                                || line.matches(".* as mqtt-dq.* c1,.*")))
+                        .filter(line -> line.contains("$share") || line.matches(".* as mqtt-dq.* c1,.*")))
                 .isEmpty();
         site.assertNoBugIsLogged();
         System.out.printf(
