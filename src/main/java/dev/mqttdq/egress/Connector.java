@@ -20,6 +20,7 @@ import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.client.Network.IoThread;
+import dev.mqttdq.mqtt.client.RetryTurns;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -267,6 +268,11 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
     @Override
     public boolean canAffordHangUp() {
         return supervisor.canAffordHangUp();
+    }
+
+    @Override
+    public RetryTurns retryTurns() {
+        return supervisor.retryTurns();
     }
 
     @Override

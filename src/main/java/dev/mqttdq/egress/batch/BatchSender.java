@@ -103,7 +103,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
             return;
         }
         if (!refusals.parked().isEmpty() && refusals.suspect() == null) {
-            StreamCursor due = retrySlots.nextRetry(this, refusals::parked, canAffordHangUp(), now());
+            StreamCursor due = nextRetry(refusals::parked);
             if (due != null) {
                 refusals.retry(due);
             }

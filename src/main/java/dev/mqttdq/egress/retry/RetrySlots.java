@@ -1,9 +1,8 @@
 package dev.mqttdq.egress.retry;
 
+import dev.mqttdq.mqtt.client.RetryTurns;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,14 +19,8 @@ public final class RetrySlots {
     /** The interval grows by this step with each hang-up, while the remote accepts nothing. */
     private static final long RETRY_STEP_NANOS = Duration.ofMillis(100).toNanos();
 
-    /** Senders poll at least once a second. One that takes longer lacks a connection or a token of its own. */
-    private static final long MAX_YIELD_NANOS = Duration.ofSeconds(2).toNanos();
-
-    /** The senders that have a retry due, in the order of their slots. */
-    private final Set<Object> waiting = new LinkedHashSet<>();
-
-    /** Null unless the current slot is being kept for the first sender in the line. */
-    private @Nullable Long yieldingSinceNanos;
+    /** The senders that have a retry due. */
+    private final RetryTurns senders = new RetryTurns();
 
     private long nextSlotNanos;
     private long releasedAtNanos;
@@ -42,16 +35,16 @@ public final class RetrySlots {
     }
 
     /**
-     * Chooses what a sender retries now; null for nothing. A sender with a retry that is due keeps its place in the
-     * line, also while it waits for a token or a connection. Otherwise the one that polls first would use every token
-     * of a shared connection.
+     * Chooses what a sender retries now; null for nothing. A sender with a retry that is due keeps its place, also
+     * while it waits for a token or a connection.
      *
      * @param affordable whether the sender's connect budget can pay for a close
+     * @param bridges the bridges that wait for a token of the sender's connection
      */
     public synchronized <T> @Nullable T nextRetry(
-            Object sender, Supplier<Map<T, HangUp>> parked, boolean affordable, long now) {
+            Object sender, Supplier<Map<T, HangUp>> parked, boolean affordable, RetryTurns bridges, long now) {
         boolean ready = affordable && now - nextSlotNanos >= 0;
-        if (!ready && waiting.contains(sender)) {
+        if (!ready && senders.contains(sender)) {
             return null;
         }
         T due = parked.get().entrySet().stream()
@@ -61,33 +54,16 @@ public final class RetrySlots {
                 .map(Map.Entry::getKey)
                 .orElse(null);
         if (due != null) {
-            waiting.add(sender);
-            if (!ready || yieldsToOthers(sender, now)) {
+            senders.join(sender);
+            bridges.join(this);
+            if (!ready || !bridges.hasTurn(this, now) || !senders.hasTurn(sender, now)) {
                 return null;
             }
-            yieldingSinceNanos = null;
+            bridges.leave(this);
             postpone(now);
         }
-        leave(sender);
+        senders.leave(sender);
         return due;
-    }
-
-    private boolean yieldsToOthers(Object sender, long now) {
-        if (waiting.iterator().next().equals(sender)) {
-            return false;
-        }
-        if (yieldingSinceNanos == null) {
-            yieldingSinceNanos = now;
-        }
-        if (now - yieldingSinceNanos >= MAX_YIELD_NANOS) {
-            leave(waiting.iterator().next());
-            yieldingSinceNanos = now;
-        }
-        return !waiting.iterator().next().equals(sender);
-    }
-
-    synchronized void leave(Object sender) {
-        waiting.remove(sender);
     }
 
     /** Leaves the other topics some time before a retry may close the connection again. */

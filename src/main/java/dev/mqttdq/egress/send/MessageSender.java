@@ -111,7 +111,7 @@ public final class MessageSender extends Sender<Delivery> {
             return;
         }
         nextSlotCheckNanos = now() + SLOT_CHECK_NANOS;
-        Runnable resume = retrySlots.nextRetry(this, this::awaitingSlot, canAffordHangUp(), now());
+        Runnable resume = nextRetry(this::awaitingSlot);
         if (resume != null) {
             resume.run();
         }

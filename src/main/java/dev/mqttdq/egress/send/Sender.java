@@ -25,6 +25,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.client.ClosePolicy;
 import dev.mqttdq.mqtt.client.ClosePolicy.Action;
+import dev.mqttdq.mqtt.client.RetryTurns;
 import dev.mqttdq.mqtt.client.Workload;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
@@ -34,7 +35,9 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.support.GenericMessage;
 
@@ -59,6 +62,8 @@ public abstract class Sender<T extends Transmission> implements Workload {
         boolean suspendSession();
 
         boolean canAffordHangUp();
+
+        RetryTurns retryTurns();
     }
 
     /**
@@ -217,6 +222,11 @@ public abstract class Sender<T extends Transmission> implements Workload {
     /** Whether a suspect or a retry may be sent now. */
     protected final boolean canAffordHangUp() {
         return reconfigured || (!hangUps.acceptedTopics().holdsRetries(now()) && owner.canAffordHangUp());
+    }
+
+    /** Chooses the parked topic or partition to retry now; null for none. */
+    protected final <P> @Nullable P nextRetry(Supplier<Map<P, HangUp>> parked) {
+        return retrySlots.nextRetry(this, parked, canAffordHangUp(), owner.retryTurns(), now());
     }
 
     protected final HangUp hungUp(HangUpEvidence.Attempt attempt) {

@@ -47,6 +47,7 @@ final class ConnectBudget {
     private static final long UNUSED_NANOS = Duration.ofHours(1).toNanos();
 
     private final Ban ban;
+    private final RetryTurns retryTurns = new RetryTurns();
 
     /** The connects of the last minute, each at the time of its outcome, when the broker has surely counted it. */
     private final Deque<Long> connects = new ArrayDeque<>();
@@ -68,6 +69,10 @@ final class ConnectBudget {
     ConnectBudget(Ban ban, long now) {
         this.ban = ban;
         refilledAtNanos = now;
+    }
+
+    RetryTurns retryTurns() {
+        return retryTurns;
     }
 
     synchronized void opening() {

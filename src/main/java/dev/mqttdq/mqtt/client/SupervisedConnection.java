@@ -268,6 +268,11 @@ public final class SupervisedConnection {
                 || budget.canAffordHangUp(attempt.settings.broker(), ioThread.nanoTime());
     }
 
+    /** The bridges that wait to retry a parked message on this connection. Call it while connected. */
+    public RetryTurns retryTurns() {
+        return Objects.requireNonNull(budget).retryTurns();
+    }
+
     /** Describes the wait for the status; null unless the next connect waits for its budget. */
     public @Nullable String budgetWait() {
         return budgetWait;

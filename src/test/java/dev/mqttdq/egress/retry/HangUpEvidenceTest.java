@@ -8,6 +8,7 @@ import dev.mqttdq.egress.retry.PublishFailure.Kind;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.client.RetryTurns;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -31,6 +32,7 @@ class HangUpEvidenceTest {
     /** The monotonic clock may be negative. */
     private long now = -5_000 * SECOND;
 
+    private final RetryTurns bridges = new RetryTurns();
     private final HangUpEvidence policy = new HangUpEvidence("b", new BackOff(() -> 0), now);
     private final Map<String, HangUp> parked = new LinkedHashMap<>();
     private Duration timeout = ofMinutes(5);
@@ -55,7 +57,7 @@ class HangUpEvidenceTest {
 
     private @Nullable String retryAfter(int seconds, String sender) {
         now += seconds * SECOND;
-        return policy.retrySlots().nextRetry(sender, () -> parked, true, now);
+        return policy.retrySlots().nextRetry(sender, () -> parked, true, bridges, now);
     }
 
     private void close(int ownPublishes, int lifetimeSeconds) {
@@ -203,15 +205,27 @@ class HangUpEvidenceTest {
         assertThat(retryAfter(1, "one")).isNull();
         assertThat(retryAfter(0, "two")).isEqualTo("a");
 
-        policy.retrySlots().leave("one");
-        assertThat(retryAfter(5, "two")).isEqualTo("a");
+        // A sender with nothing left to retry gives up its place.
+        now += 5 * SECOND;
+        assertThat(policy.retrySlots().<String>nextRetry("one", Map::of, true, bridges, now))
+                .isNull();
+        assertThat(retryAfter(0, "two")).isEqualTo("a");
+    }
+
+    @Test
+    void aBridgeThatHasStoppedKeepsItsPlaceForTwoSeconds() {
+        hangUp("a");
+        bridges.join("stopped");
+
+        assertThat(retryAfter(1, "one")).isNull();
+        assertThat(retryAfter(2, "one")).isEqualTo("a");
     }
 
     @Test
     void aSenderWithoutATokenKeepsItsPlaceForTwoSeconds() {
         hangUp("a");
         now += SECOND;
-        assertThat(policy.retrySlots().nextRetry("one", () -> parked, false, now))
+        assertThat(policy.retrySlots().nextRetry("one", () -> parked, false, bridges, now))
                 .isNull();
 
         assertThat(retryAfter(0, "two")).isNull();

@@ -25,6 +25,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.mqtt.client.RetryTurns;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -107,6 +108,11 @@ class DeliveryTest {
         @Override
         public boolean canAffordHangUp() {
             return true;
+        }
+
+        @Override
+        public RetryTurns retryTurns() {
+            return new RetryTurns();
         }
     }
 

@@ -1,0 +1,53 @@
+package dev.mqttdq.mqtt.client;
+
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first-come, first-served order of users that poll for the permission to retry. Without it, the user that polls
+ * most often would get every retry. Thread-safe; times are monotonic nanoseconds.
+ */
+public final class RetryTurns {
+
+    /** Users poll at least once a second. One that takes longer has stopped, or lacks a connection or a token. */
+    private static final long TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
+
+    private final Set<Object> waiting = new LinkedHashSet<>();
+
+    /** Null unless a user is ready, and waits only for the first one. */
+    private @Nullable Long blockedSinceNanos;
+
+    /** A user that is already waiting keeps its place. */
+    public synchronized void join(Object user) {
+        waiting.add(user);
+    }
+
+    public synchronized void leave(Object user) {
+        if (isFirst(user)) {
+            blockedSinceNanos = null;
+        }
+        waiting.remove(user);
+    }
+
+    public synchronized boolean contains(Object user) {
+        return waiting.contains(user);
+    }
+
+    /** Whether a user that is ready may retry now. The first user loses its place if it blocks others for too long. */
+    public synchronized boolean hasTurn(Object user, long now) {
+        join(user);
+        if (!isFirst(user) && blockedSinceNanos != null && now - blockedSinceNanos >= TIMEOUT_NANOS) {
+            leave(waiting.iterator().next());
+        }
+        if (!isFirst(user) && blockedSinceNanos == null) {
+            blockedSinceNanos = now;
+        }
+        return isFirst(user);
+    }
+
+    private boolean isFirst(Object user) {
+        return !waiting.isEmpty() && waiting.iterator().next().equals(user);
+    }
+}
