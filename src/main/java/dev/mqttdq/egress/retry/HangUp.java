@@ -21,8 +21,9 @@ public record HangUp(
         String description) {
 
     /**
-     * A message whose timeout has expired comes first, because its next attempt ends it either way. Then a message that
-     * a network fault may have hit once goes before those that always fail.
+     * The message behind one that has timed out comes first, because its acknowledgement lets other timeouts expire.
+     * Next is a message whose timeout has expired, because its next attempt ends it either way. Then a message that a
+     * network fault may have hit once goes before those that always fail.
      */
     static Comparator<HangUp> retryOrder(long now) {
         return Comparator.<HangUp, Boolean>comparing(hangUp -> now - hangUp.lastNanos < hangUp.untilTimeoutNanos)

@@ -167,7 +167,7 @@ public final class HangUpEvidence {
                 evidence,
                 now,
                 retryAt,
-                count == 0 ? Long.MAX_VALUE : untilTimeout,
+                attempt.defective() ? Long.MAX_VALUE : untilTimeout,
                 byRemote,
                 describe(attempt.publish()));
         lastHangUp = hangUp;
