@@ -25,6 +25,8 @@ final class Liveness {
     /** A status may be ok for a moment, for example between a connect and the next close. */
     private static final Duration MAX_OK_WHILE_STUCK = Duration.ofSeconds(10);
 
+    private static final Duration MAX_GAP_WHILE_DRAINING = Duration.ofSeconds(2);
+
     private final World world;
     private final Hosts hosts;
     private final Ledger ledger;
@@ -34,6 +36,7 @@ final class Liveness {
     private final List<Message> waiting = new ArrayList<>();
 
     private final Map<String, Long> problemShownAtNanos = new HashMap<>();
+    private final Map<String, Long> deliveredAtNanos = new HashMap<>();
     private long startNanos;
     private boolean running;
 
@@ -130,7 +133,7 @@ final class Liveness {
             if (message.route.equals(route)
                     && now - message.publishedAt > limit
                     && faults.stream().noneMatch(fault -> fault.isProcessing(message))) {
-                stuck = true;
+                stuck |= !isDraining(message.topic, now);
                 ledger.require(
                         now - startNanos
                                 <= held(message).plus(connectLimitDelay()).toNanos() + limit,
@@ -148,6 +151,11 @@ final class Liveness {
                     route,
                     this);
         }
+    }
+
+    /** A rate limit can keep a topic's messages late after a fault. The limit on their delay still applies. */
+    private boolean isDraining(String topic, long now) {
+        return now - deliveredAtNanos.getOrDefault(topic, 0L) <= MAX_GAP_WHILE_DRAINING.toNanos();
     }
 
     /** With a limit on connects, a fault that closes connections can use up the connects of a minute at once. */
@@ -170,6 +178,9 @@ final class Liveness {
 
     private boolean hasEnded(Message message) {
         boolean ended = message.deliveries > 0 || message.excuse != null;
+        if (message.deliveries > 0) {
+            deliveredAtNanos.put(message.topic, world.scheduler.nanoTime());
+        }
         if (ended && held(message).isZero()) {
             ledger.reach.count(Reach.Invariant.PROGRESS, message.deliveries > 0 ? null : message.excuse);
         }
