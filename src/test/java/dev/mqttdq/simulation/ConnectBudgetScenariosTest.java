@@ -171,6 +171,64 @@ class ConnectBudgetScenariosTest {
         site.runUntil(ofSeconds(10), () -> site.bridge("up").counts().publish() == 600);
     }
 
+    /** The busy bridge has enough parked topics to use every token, and its traffic makes it notice each one first. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 300, 600})
+    void everyBridgeOnASharedConnectionGetsToRetry(int offsetMillis) throws IOException {
+        site.restrictions.hangsUpOn = topic -> topic.contains("denied");
+        start(UP + UP.replace("up", "quiet").replace("data", "quiet")
+                + "remotes.cloud.connections = 1, bridges.up.pool_size = 1");
+        site.run(ofMillis(offsetMillis));
+        site.local.publish("quiet/denied", "x");
+
+        for (int number = 0; number < 1_600; number++) {
+            site.local.publish("data/denied" + number % 9, "x");
+            publish(number);
+            site.run(ofMillis(250));
+        }
+
+        assertThat(site.bridge("quiet").counts().dropByReason()).containsEntry("hung_up", 1L);
+        assertThat(site.bridge("up").counts().dropByReason().get("hung_up")).isPositive();
+        assertThat(site.bridge("up").counts().publish()).isGreaterThan(1_550);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "bridges.up.queue.keep = latest",
+                "bridges.up { remote_session = persistent, remote_qos = 2 }",
+                "remotes.cloud.connections = 1",
+                "remotes.cloud.max_reconnect_delay_s = 2"
+            })
+    void theHeadStartWorksWithOtherSettings(String setting) throws IOException {
+        site.restrictions.hangsUpOn = topic -> topic.startsWith("data/denied");
+        start(UP + "bridges.up.pool_size = 1\n" + setting);
+
+        everySecond(400, second -> {
+            if (second % 5 == 4) {
+                site.local.publish("data/denied" + second, "x");
+            }
+            publish(second);
+        });
+
+        assertThat(site.cloud.values("data/live").stream().distinct().map(Integer::valueOf))
+                .isSorted()
+                .anyMatch(number -> number > 370);
+    }
+
+    /** A dropped message never waits, so it cannot end a back-off. */
+    @Test
+    void aBridgeThatDropsQos0WhileDisconnectedBacksOffGradually() throws IOException {
+        start(UP + "bridges.up.queue.store_qos0 = false");
+        for (int cut = 0; cut < 9; cut++) {
+            site.run(ofSeconds(10));
+            site.uplink.cut();
+        }
+        site.run(ofSeconds(3));
+
+        assertThat(site.bridge("up").statusReason()).isNull();
+    }
+
     /** The drop counter has a connection of its own, which follows that of the source session. */
     @ParameterizedTest
     @CsvSource({"'', 8", "remotes.cloud.max_connects_per_minute = 3, 3"})

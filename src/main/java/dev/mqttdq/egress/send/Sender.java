@@ -171,6 +171,11 @@ public abstract class Sender<T extends Transmission> implements Workload {
         return !isIdle() || feeds.any(PartitionFeed::hasUnparked) || isBacklogged();
     }
 
+    @Override
+    public final boolean queuesWhileDisconnected() {
+        return settings.queue().storeQos0();
+    }
+
     public final boolean hasQos2Inflight() {
         return inflight.stream().anyMatch(packet -> packet.publish().qos() == Qos.EXACTLY_ONCE);
     }

@@ -22,8 +22,6 @@ final class BudgetObserver implements ConnectionObserver {
     /** A connection can be closed without ever having started. */
     private boolean open;
 
-    private long startedAtNanos;
-
     /** Whether a CONNECT may be in transit that the budget has not counted. */
     private boolean uncharged;
 
@@ -43,7 +41,6 @@ final class BudgetObserver implements ConnectionObserver {
     @Override
     public void connecting(MqttConnection connection, ConnectionSettings settings) {
         open = true;
-        startedAtNanos = nanoTime.getAsLong();
         budget.opening();
     }
 
@@ -76,8 +73,7 @@ final class BudgetObserver implements ConnectionObserver {
 
     @Override
     public void lost(MqttConnection connection, Disconnect facts) {
-        Duration total = Duration.ofNanos(nanoTime.getAsLong() - startedAtNanos);
-        budget.lost(facts.lifetime(), total.minus(facts.lifetime()));
+        budget.lost();
     }
 
     @Override

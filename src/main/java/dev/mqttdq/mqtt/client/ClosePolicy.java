@@ -8,6 +8,9 @@ import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what follows the end of one user's connection: the reconnect delay, and the fate of the messages in flight.
@@ -27,7 +30,7 @@ public final class ClosePolicy {
         CONNECTED,
         /** The connection ended with nothing to send. */
         IDLE,
-        /** It ended with messages waiting or in flight, and a bad link explains that. */
+        /** It ended with messages waiting or in flight, or between two, and a bad link explains that. */
         INTERRUPTED,
         /** The close has advanced the search for one of a few poison messages, for which other topics wait. */
         SEARCHING,
@@ -58,7 +61,7 @@ public final class ClosePolicy {
     record Decision(State state, Duration delay, Action action) {}
 
     static final Duration PROVEN_AFTER = Duration.ofSeconds(60);
-    static final Duration QUICK_DELAY = Duration.ofMillis(250);
+    private static final Duration QUICK_DELAY = Duration.ofMillis(250);
 
     /** This many connections in a row may end without an acknowledgement before the delay grows. */
     private static final int QUICK_RECONNECTS = 8;
@@ -66,14 +69,20 @@ public final class ClosePolicy {
     /** The local broker's maximum back-off, so that two clients with one ID do not displace each other faster. */
     private static final Duration STABLE_AFTER = Duration.ofSeconds(10);
 
+    /** With shorter connections, waiting for tokens would keep a link down most of the time. */
+    private static final Duration FLAPPING = Duration.ofSeconds(5);
+
     /** Keeps users that disagree on the settings, during a reload, from reconnecting in a tight loop. */
     private static final Duration REPLACING_DELAY = Duration.ofMillis(500);
 
     /** These steps give about 4 s, because a quota needs time to refill. */
     private static final int RATE_LIMIT_STEPS = 3;
 
-    /** Skips the delays below 16 s, which would still use up every token of the connect budget. */
-    private static final int IDLE_PUBLISHER_STEPS = 4;
+    /** These steps give about a minute. With less, the idle client IDs of a bridge would cost more than a busy one. */
+    private static final int IDLE_STEPS = 7;
+
+    /** A site with the same client ID stays connected during the delay, which must not reset that site's back-off. */
+    private static final Duration MAX_IDLE_DELAY = PROVEN_AFTER.minusSeconds(3);
 
     /** Some early closes count, because a nearer proxy may close on the message, or the remote on its PUBREL. */
     private static final int EARLY_CLOSES_PER_COUNT = 3;
@@ -85,6 +94,7 @@ public final class ClosePolicy {
     private State state = State.UNREACHABLE;
     private long sinceNanos;
     private Duration delay = Duration.ZERO;
+    private boolean madeProgress;
 
     /** False if the close interrupted a SUBSCRIBE, which might close a shared connection again. */
     private boolean mayRejoin;
@@ -103,11 +113,13 @@ public final class ClosePolicy {
     void connected(long now) {
         state = State.CONNECTED;
         sinceNanos = now;
+        madeProgress = false;
         failedAttempts = 0;
     }
 
     /** The broker has responded to a message, or has delivered one. */
     void progressed() {
+        madeProgress = true;
         unprovenConnections = 0;
         countedCloses = 0;
     }
@@ -156,11 +168,11 @@ public final class ClosePolicy {
             }
         }
         countedCloses++;
-        // If partitions alternate in the window, no single message collects the closes.
+        // If partitions alternate in the window, no single message collects the closes. And after so many closes
+        // without a response, each further one costs a token, so the next message is suspected at its first.
         boolean repeated =
                 workload.countClose() >= Disconnect.CLOSES_FOR_SUSPICION || countedCloses >= QUICK_RECONNECTS;
         if (ReasonCodes.namesDefect(reason.code()) || (repeated && !workload.hasRecentRecovery())) {
-            countedCloses = 0;
             return Action.SEND_SINGLY;
         }
         return repeated ? Action.RESEND_UNSUSPECTED : Action.RESEND;
@@ -182,7 +194,18 @@ public final class ClosePolicy {
         } else if (verdict != Action.RESEND) {
             return State.SUSPECTING;
         }
-        return workload.hasMessages() ? State.INTERRUPTED : State.IDLE;
+        return workload.hasMessages() || (accepted && wasCutBetweenMessages(reason.disconnect()))
+                ? State.INTERRUPTED
+                : State.IDLE;
+    }
+
+    private boolean wasCutBetweenMessages(@Nullable Disconnect facts) {
+        if (!madeProgress || facts == null) {
+            return false;
+        }
+        // Of two sites with one client ID, at least one loses its connection sooner than this, and needs a token.
+        Duration takeover = QUICK_DELAY.plus(facts.connectTime()).multipliedBy(2);
+        return facts.lifetime().compareTo(takeover) > 0 && facts.lifetime().compareTo(FLAPPING) < 0;
     }
 
     /** Whether a subscriber's local broker is down, or has just closed a stable connection and may be restarting. */
@@ -210,9 +233,9 @@ public final class ClosePolicy {
         if (steps == 0) {
             return QUICK_DELAY;
         }
-        // A new message ends a publisher's wait, whereas a subscriber cannot know of one.
-        boolean idlePublisher = state == State.IDLE && !settings.receiving() && workload != Workload.UNKNOWN;
-        return delays.after(idlePublisher ? steps + IDLE_PUBLISHER_STEPS : steps);
+        return state == State.IDLE && workload.queuesWhileDisconnected()
+                ? Collections.min(List.of(delays.after(IDLE_STEPS), MAX_IDLE_DELAY))
+                : delays.after(steps);
     }
 
     private int backOffSteps() {

@@ -31,9 +31,6 @@ final class ConnectBudget {
     private static final int CAPACITY = 6;
     private static final Duration REFILL = Duration.ofSeconds(10);
 
-    /** With shorter connections, waiting for tokens would keep a link down most of the time. */
-    private static final Duration FLAPPING = REFILL.dividedBy(2);
-
     /** A nearby broker is not metered, and may drop messages while we are disconnected. */
     private static final Duration NEARBY_REFILL = Duration.ofSeconds(1);
 
@@ -60,9 +57,6 @@ final class ConnectBudget {
     private int openSockets;
     private boolean everLost;
     private boolean lastAccepted;
-
-    /** Whether the last connection made progress, and lasted as long as those of a flapping link. */
-    private boolean cutBetweenMessages;
 
     private volatile int closesSinceProgress = PROGRESS_WINDOW;
 
@@ -120,16 +114,8 @@ final class ConnectBudget {
         }
     }
 
-    /**
-     * An accepted connection has ended. Its users {@link #report} next.
-     *
-     * @param connectTime how long it took to open
-     */
-    synchronized void lost(Duration lifetime, Duration connectTime) {
-        // Of two sites with one client ID, at least one loses its connection sooner than this, and needs a token.
-        Duration takeover = ClosePolicy.QUICK_DELAY.plus(connectTime).multipliedBy(2);
-        cutBetweenMessages =
-                closesSinceProgress == 0 && lifetime.compareTo(takeover) > 0 && lifetime.compareTo(FLAPPING) < 0;
+    /** An accepted connection has ended. Its users {@link #report} next. */
+    synchronized void lost() {
         everLost = true;
         lastClose.clear();
         closesSinceProgress = Math.min(closesSinceProgress, PROGRESS_WINDOW) + 1;
@@ -142,9 +128,7 @@ final class ConnectBudget {
     private boolean isFree() {
         return !everLost
                 || (closesSinceProgress <= PROGRESS_WINDOW
-                        && (lastClose.contains(State.INTERRUPTED)
-                                || lastClose.contains(State.SEARCHING)
-                                || (cutBetweenMessages && lastClose.contains(State.IDLE)))
+                        && (lastClose.contains(State.INTERRUPTED) || lastClose.contains(State.SEARCHING))
                         && !lastClose.contains(State.SUSPECTING)
                         && !lastClose.contains(State.HUNG_UP));
     }

@@ -25,6 +25,11 @@ public interface Workload {
     /** Whether messages are in flight, or wait for a connection. */
     boolean hasMessages();
 
+    /** Whether {@link #hasMessages} sees every new message during a back-off, and so can end a long one. */
+    default boolean queuesWhileDisconnected() {
+        return false;
+    }
+
     /** Called first at each close of an accepted connection. */
     default InFlight interrupted(RemoteException reason) {
         return InFlight.NONE;

@@ -61,8 +61,9 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     /** The filters whose SUBACK is outstanding, oldest first. */
     private final List<String> subscribing = new ArrayList<>();
 
-    // Each of these is set once, when the connection becomes accepted, ready or closed.
+    // Each of these is set once, when the connection is started, accepted, ready or closed.
     private boolean accepted;
+    private long startedAtNanos;
     private long acceptedAtNanos;
     private volatile @Nullable PublishWindow window;
     private boolean closed;
@@ -105,7 +106,10 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     @Override
     public void connect() {
-        execute(attempt::start);
+        execute(() -> {
+            startedAtNanos = thread.ticker().nanoTime();
+            attempt.start();
+        });
     }
 
     void accepted(Connack connack) {
@@ -355,6 +359,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 attempt.clientId(),
                 failure.closer(),
                 failure.code(),
+                Duration.ofNanos(acceptedAtNanos - startedAtNanos),
                 Duration.ofNanos(thread.ticker().nanoTime() - acceptedAtNanos),
                 isTransferring() ? Duration.ZERO : pipeline().outbound.idle(),
                 soleSender.inflight(),

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The facts of an accepted connection's end, without any guess at the cause.
  *
  * @param code of the broker's DISCONNECT; 0 for none
+ * @param connectTime the time from the start of the attempt to its CONNACK
  * @param idle the time since the last packet in either direction
  * @param ownPublishes the messages in flight of the user that receives this report
  * @param foreignPublishes those of the other users of a shared connection
@@ -16,6 +17,7 @@ public record Disconnect(
         String clientId,
         Closer closer,
         int code,
+        Duration connectTime,
         Duration lifetime,
         Duration idle,
         int ownPublishes,
@@ -38,7 +40,7 @@ public record Disconnect(
 
     /** Returns the facts as seen by a user of a shared connection that had this many of the messages in flight. */
     public Disconnect withOwnPublishes(int own) {
-        return new Disconnect(clientId, closer, code, lifetime, idle, own, publishes() - own, subscribing);
+        return new Disconnect(clientId, closer, code, connectTime, lifetime, idle, own, publishes() - own, subscribing);
     }
 
     public int publishes() {

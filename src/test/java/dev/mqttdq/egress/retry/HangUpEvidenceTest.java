@@ -66,6 +66,7 @@ class HangUpEvidenceTest {
                         "c",
                         Disconnect.Closer.PEER,
                         0,
+                        Duration.ZERO,
                         ofSeconds(lifetimeSeconds),
                         Duration.ZERO,
                         ownPublishes,
@@ -231,6 +232,15 @@ class HangUpEvidenceTest {
         assertThat(retryAfter(0, "two")).isNull();
         assertThat(retryAfter(1, "two")).isNull();
         assertThat(retryAfter(1, "two")).isEqualTo("a");
+    }
+
+    @Test
+    void theMessageBehindADeadLetterGoesBeforeAnExpiredOne() {
+        List.of("b", "a").forEach(this::hangUp);
+        now += timeout.toNanos();
+        assertThat(hangUp("a")).isEqualTo(Kind.POISON);
+
+        assertThat(retryAfter(5, "one")).isEqualTo("a");
     }
 
     @Test

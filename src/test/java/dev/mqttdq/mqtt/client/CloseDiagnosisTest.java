@@ -24,7 +24,15 @@ class CloseDiagnosisTest {
         List<CloseDiagnosis.Close> closes = new ArrayList<>();
         for (String seconds : lifetimes.split(" ", -1)) {
             Disconnect facts = new Disconnect(
-                    clientId, closer, code, ofSeconds(Long.parseLong(seconds)), Duration.ZERO, 0, publishes, null);
+                    clientId,
+                    closer,
+                    code,
+                    Duration.ZERO,
+                    ofSeconds(Long.parseLong(seconds)),
+                    Duration.ZERO,
+                    0,
+                    publishes,
+                    null);
             closes.add(new CloseDiagnosis.Close(ofSeconds(20).toNanos() * closes.size(), facts, false));
         }
         return CloseDiagnosis.of(broker, closes, false);

@@ -30,6 +30,7 @@ class ClosePolicyTest {
 
     private InFlight inFlight = InFlight.NONE;
     private List<String> facts = List.of();
+    private Duration usualLifetime = Duration.ofSeconds(1);
     private int closes;
     private long now;
 
@@ -37,6 +38,11 @@ class ClosePolicyTest {
         @Override
         public boolean hasMessages() {
             return inFlight != InFlight.NONE || facts.contains("waiting");
+        }
+
+        @Override
+        public boolean queuesWhileDisconnected() {
+            return !facts.contains("dropping");
         }
 
         @Override
@@ -80,7 +86,7 @@ class ClosePolicyTest {
             return policy.closed(RemoteException.connectRefused(0x87), SETTINGS, false, now);
         }
         policy.connected(now);
-        Duration lifetime = Duration.ofSeconds(facts.contains("lasting") ? 60 : 1);
+        Duration lifetime = facts.contains("lasting") ? Duration.ofSeconds(60) : usualLifetime;
         now += lifetime.toNanos();
         if (facts.contains("acknowledged")) {
             policy.progressed();
@@ -90,8 +96,8 @@ class ClosePolicyTest {
         }
         int code = Integer.decode(event);
         int own = inFlight == InFlight.NONE ? 0 : 1;
-        Disconnect disconnect =
-                new Disconnect("c", Disconnect.Closer.PEER, code, lifetime, Duration.ZERO, own, 0, null);
+        Disconnect disconnect = new Disconnect(
+                "c", Disconnect.Closer.PEER, code, Duration.ofMillis(300), lifetime, Duration.ZERO, own, 0, null);
         return policy.closed(RemoteException.disconnected(code).with(disconnect), SETTINGS, true, now);
     }
 
@@ -100,8 +106,10 @@ class ClosePolicyTest {
             # times | event | in flight | facts   | state       | delay, ms | action
             1  | 0       | NONE    | -            | IDLE        | 250   | RESEND
             8  | 0       | NONE    | -            | IDLE        | 250   | RESEND
-            9  | 0       | NONE    | -            | IDLE        | 16000 | RESEND
-            20 | 0       | NONE    | -            | IDLE        | 60000 | RESEND
+            9  | 0       | NONE    | -            | IDLE        | 57000 | RESEND
+            9  | 0       | NONE    | dropping     | IDLE        | 1000  | RESEND
+            20 | 0       | NONE    | -            | IDLE        | 57000 | RESEND
+            20 | 0       | NONE    | dropping     | IDLE        | 60000 | RESEND
             20 | 0       | NONE    | lasting      | IDLE        | 250   | RESEND
             20 | 0       | NONE    | acknowledged | IDLE        | 250   | RESEND
             10 | 0       | NONE    | waiting      | INTERRUPTED | 2000  | RESEND
@@ -113,6 +121,7 @@ class ClosePolicyTest {
             5  | 0       | SEVERAL | -            | SEARCHING   | 250   | SEND_SINGLY
             15 | 0       | SEVERAL | early        | SEARCHING   | 250   | SEND_SINGLY
             8  | 0       | SEVERAL | alternating  | SEARCHING   | 250   | SEND_SINGLY
+            9  | 0       | ALONE   | alternating  | SEARCHING   | 250   | PARK
             1  | 0x95    | SEVERAL | recovery     | SEARCHING   | 250   | SEND_SINGLY
             5  | 0       | ALONE   | session      | SEARCHING   | 250   | RESUME
             5  | 0       | ALONE   | -            | SEARCHING   | 250   | PARK
@@ -139,11 +148,36 @@ class ClosePolicyTest {
         assertThat(close(event)).isEqualTo(new Decision(state, Duration.ofMillis(millis), action));
     }
 
+    /** Another site with the same client ID takes it back after 550 ms, or after its own wait for a token. */
+    @ParameterizedTest
+    @CsvSource({
+        "2000, acknowledged, 0, INTERRUPTED",
+        "2000, -, 0, IDLE",
+        "2000, acknowledged, 0x8e, DISMISSED",
+        "550, acknowledged, 0, IDLE",
+        "9450, acknowledged, 0, IDLE"
+    })
+    void aCutBetweenTwoMessagesCountsAsAnInterruptionOnAFlappingLink(
+            int millis, String fact, String code, State state) {
+        usualLifetime = Duration.ofMillis(millis);
+        facts = List.of(fact);
+
+        assertThat(close(code).state()).isEqualTo(state);
+    }
+
+    /** With one client ID at two sites, each connection lasts as long as the other site's delay and connect. */
+    @Test
+    void theLongestDelayDoesNotProveTheOtherSitesConnection() {
+        backOffWhileIdle();
+
+        assertThat(policy.remainingDelay(false, now).plusSeconds(2)).isLessThan(ClosePolicy.PROVEN_AFTER);
+    }
+
     private void backOffWhileIdle() {
         for (int i = 0; i < 20; i++) {
             close("0");
         }
-        assertThat(policy.remainingDelay(false, now)).hasSeconds(60);
+        assertThat(policy.remainingDelay(false, now)).hasSeconds(57);
     }
 
     @Test

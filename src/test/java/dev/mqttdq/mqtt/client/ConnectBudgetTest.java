@@ -25,7 +25,6 @@ class ConnectBudgetTest {
     private final Ban ban = new Ban();
     private final ConnectBudget budget = new ConnectBudget(ban, now);
     private BrokerSettings broker = remote("");
-    private Duration lifetime = Duration.ZERO;
 
     private static BrokerSettings remote(String setting) {
         return ConfigurationSources.hocon("remotes.r { server = \"127.0.0.1:1\", %s }".formatted(setting))
@@ -43,7 +42,7 @@ class ConnectBudgetTest {
         if (acknowledged) {
             budget.progressed();
         }
-        budget.lost(lifetime, Duration.ofMillis(300));
+        budget.lost();
         List.of(judgements).forEach(budget::report);
         return Duration.ofNanos(now - start);
     }
@@ -68,24 +67,6 @@ class ConnectBudgetTest {
         }
 
         assertThat(connect(acknowledged, user, otherUser)).hasSeconds(waitSeconds);
-    }
-
-    /** Another site with the same client ID takes it back after 550 ms, or after its own wait for a token. */
-    @ParameterizedTest
-    @CsvSource({
-        "2000, true, IDLE, 0",
-        "2000, false, IDLE, 10",
-        "2000, true, DISMISSED, 10",
-        "550, true, IDLE, 10",
-        "9450, true, IDLE, 10"
-    })
-    void aCutBetweenTwoMessagesIsFreeOnAFlappingLink(int millis, boolean acknowledged, State user, int waitSeconds) {
-        lifetime = Duration.ofMillis(millis);
-        for (int i = 0; i < 7; i++) {
-            connect(acknowledged, user);
-        }
-
-        assertThat(connect(acknowledged, user)).hasSeconds(waitSeconds);
     }
 
     @Test
