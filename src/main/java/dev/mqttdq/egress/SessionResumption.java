@@ -2,7 +2,9 @@ package dev.mqttdq.egress;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.SessionMarker;
@@ -65,7 +67,10 @@ final class SessionResumption {
 
     SessionResumption(BridgeSettings settings, RandomGenerator random) {
         this.random = random;
-        enabled = settings.remoteSession() == BridgeSettings.RemoteSession.PERSISTENT;
+        Profile.Limits limits = settings.remote().limits();
+        // Only QoS 2 exchanges are resumed. Without them, a session would cost connects and round trips for nothing.
+        enabled = settings.remoteSession() == BridgeSettings.RemoteSession.PERSISTENT
+                && (limits == null || limits.qos() == Qos.EXACTLY_ONCE);
         mayFallBack = settings.allowsVersionFallback();
         v5 = settings.protoVer() == ProtocolVersion.V5;
     }

@@ -363,6 +363,18 @@ class ConnectBudgetScenariosTest {
                 .allMatch(gap -> gap.compareTo(ofSeconds(1)) >= 0);
     }
 
+    /** With MQTT 3.1.1, a persistent session needs one connect to discard its predecessor. */
+    @ParameterizedTest
+    @CsvSource({"aws-iot-core, 1", "hivemq-cloud, 2"})
+    void aPersistentSessionCostsNoConnectAtAProviderWithoutQos2(String profile, int expected) throws IOException {
+        start(UP + "bridges.up { remote_session = persistent, proto_ver = v4, pool_size = 1 }\nremotes.cloud.profile = "
+                + profile);
+        publish(0);
+
+        site.runUntil(ofSeconds(5), () -> site.bridge("up").counts().publish() == 1);
+        assertThat(connects.peakPerMinute()).isEqualTo(expected);
+    }
+
     private void publishPoison() {
         site.cloud.maxPayloadBytes = 1_000;
         site.local.publish("data/live", "x".repeat(2_000));
