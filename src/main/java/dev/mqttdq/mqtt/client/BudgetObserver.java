@@ -67,6 +67,9 @@ final class BudgetObserver implements ConnectionObserver {
         if (ban.refused(budget, budget.recentConnectsIfAccepted(now), reason, now)) {
             onBan.accept(broker);
         }
+        if (reason.refusesCredentials()) {
+            budget.loginRefused();
+        }
         uncharged &= !reason.isNotListening();
         charge(false);
     }

@@ -56,7 +56,9 @@ final class ConnectBudget {
     private long refilledAtNanos;
     private int openSockets;
     private boolean everLost;
-    private boolean lastAccepted;
+
+    /** When the login last worked; null if it never has, or has been refused since. */
+    private @Nullable Long acceptedAtNanos;
 
     private volatile int closesSinceProgress = PROGRESS_WINDOW;
 
@@ -99,13 +101,20 @@ final class ConnectBudget {
         if (!isFree()) {
             tokens = Math.max(-MAX_DEBT, tokens - 1);
         }
-        lastAccepted = accepted;
+        if (accepted) {
+            acceptedAtNanos = now;
+        }
     }
 
-    /** The connects of the last minute if the latest one was accepted; otherwise 0. */
+    /** Only a refusal counts against the login: an attempt that the link has cut says nothing about it. */
+    synchronized void loginRefused() {
+        acceptedAtNanos = null;
+    }
+
+    /** The connects of the last minute if the login has worked in that time, with no refusal since; otherwise 0. */
     synchronized int recentConnectsIfAccepted(long now) {
         forgetOldConnects(now);
-        return lastAccepted ? connects.size() : 0;
+        return acceptedAtNanos != null && now - acceptedAtNanos < MINUTE_NANOS ? connects.size() : 0;
     }
 
     void progressed() {

@@ -99,6 +99,18 @@ class ConnectBudgetTest {
     }
 
     @Test
+    void onlyARefusalOrAMinuteEndsTheEvidenceOfAWorkingLogin() {
+        budget.charge(broker, true, now);
+        budget.charge(broker, false, now + 30 * SECOND);
+        assertThat(budget.recentConnectsIfAccepted(now + 31 * SECOND)).isEqualTo(2);
+        assertThat(budget.recentConnectsIfAccepted(now + 60 * SECOND)).isZero();
+
+        budget.charge(broker, true, now + 61 * SECOND);
+        budget.loginRefused();
+        assertThat(budget.recentConnectsIfAccepted(now + 62 * SECOND)).isZero();
+    }
+
+    @Test
     void aFurtherHangUpHasToWaitForAToken() {
         for (int i = 0; i < 7; i++) {
             connect(false, State.HUNG_UP);
