@@ -29,8 +29,6 @@ class SimulationTest {
     private static final long POISON_IN_FORMER_PARTITIONS = 102_000_000_923L;
     private static final long RECEIPT_BEHIND_INBOUND_MESSAGES = 101_000_000_485L;
     private static final long QOS_2_ON_A_FLAPPING_LINK = 104_000_000_221L;
-    private static final long POISON_WITH_TWO_CONNECTS_PER_SESSION = 134_000_000_419L;
-    private static final long SLOW_DRAIN_AFTER_A_BAN = 135_000_000_611L;
 
     private final Simulator simulator = new Simulator();
     private int passed;
@@ -65,9 +63,7 @@ class SimulationTest {
                                 SUSPECTED_AFTER_LONG_BACK_OFF,
                                 POISON_IN_FORMER_PARTITIONS,
                                 RECEIPT_BEHIND_INBOUND_MESSAGES,
-                                QOS_2_ON_A_FLAPPING_LINK,
-                                POISON_WITH_TWO_CONNECTS_PER_SESSION,
-                                SLOW_DRAIN_AFTER_A_BAN))
+                                QOS_2_ON_A_FLAPPING_LINK))
                 .distinct();
     }
 

@@ -173,6 +173,8 @@ public final class ClosePolicy {
         boolean repeated =
                 workload.countClose() >= Disconnect.CLOSES_FOR_SUSPICION || countedCloses >= QUICK_RECONNECTS;
         if (ReasonCodes.namesDefect(reason.code()) || (repeated && !workload.hasRecentRecovery())) {
+            // Otherwise the early closes of one suspect would count against the next.
+            earlyCloses = 0;
             return Action.SEND_SINGLY;
         }
         return repeated ? Action.RESEND_UNSUSPECTED : Action.RESEND;

@@ -15,6 +15,7 @@ import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -163,6 +164,19 @@ class ClosePolicyTest {
         facts = List.of(fact);
 
         assertThat(close(code).state()).isEqualTo(state);
+    }
+
+    @Test
+    void aSuspectDoesNotInheritEarlyCloses() {
+        inFlight = InFlight.ALONE;
+        facts = List.of("early");
+        close("0");
+        facts = List.of();
+        assertThat(Stream.generate(() -> close("0").action()).limit(5)).endsWith(Action.PARK);
+
+        facts = List.of("early");
+        assertThat(Stream.generate(() -> close("0").action()).limit(3))
+                .containsExactly(Action.RESEND, Action.RESEND, Action.PARK);
     }
 
     /** With one client ID at two sites, each connection lasts as long as the other site's delay and connect. */

@@ -1,0 +1,27 @@
+package dev.mqttdq.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The guarantees hold in rare sequences of closes that the seeds of {@link SimulationTest} do not contain. */
+@Tag("slow")
+@Tag("ci")
+class ReconnectSeedsTest {
+
+    @ParameterizedTest(name = "{1}")
+    @CsvSource({
+        "134000000419, poison on every topic with two connects for each session",
+        "135000000611, a rate-limited drain after a ban",
+        "136000000583, a persistent session at AWS on a flapping link",
+        "136000000820, a healthy suspect that is cut after its PUBREC",
+        "137000000820, a lost CONNACK just before a ban"
+    })
+    void theGuaranteesHold(long seed, String sequence) throws Exception {
+        try (Simulator simulator = new Simulator()) {
+            assertThat(simulator.run(seed).delivered()).as(sequence).isPositive();
+        }
+    }
+}
