@@ -23,6 +23,8 @@ import java.util.zip.GZIPInputStream;
 import org.eclipse.paho.client.mqttv3.MqttClient;
 import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 import org.springframework.util.FileSystemUtils;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -37,6 +39,11 @@ final class BatchedLinkBench {
     private static final int WARM_UP_SECONDS = 8;
     private static final int MEASURED_SECONDS = 12;
     private static final int ALARMS = 4;
+
+    /** A header omits optional flags that are false. */
+    private static final ObjectReader HEADER = JsonMapper.shared()
+            .readerFor(BatchHeader.class)
+            .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
 
     private static final String CONFIG = """
             defaults = v2
@@ -68,7 +75,8 @@ final class BatchedLinkBench {
                 // The header has the count; unpacking the rest would compete with the bridge for the CPU.
                 try (BufferedReader lines = new BufferedReader(
                         new InputStreamReader(new GZIPInputStream(new ByteArrayInputStream(payload)), UTF_8))) {
-                    messages = JsonMapper.shared().readValue(lines.readLine(), BatchHeader.class).streams().stream()
+                    BatchHeader header = HEADER.readValue(lines.readLine());
+                    messages = header.streams().stream()
                             .mapToLong(BatchHeader.Section::size)
                             .sum();
                 }
