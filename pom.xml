@@ -13,7 +13,7 @@
   <groupId>dev.mqttdq</groupId>
   <artifactId>mqtt-dq</artifactId>
   <!-- The only source of the version. CONTRIBUTING.md explains how to change it. -->
-  <version>0.8.0</version>
+  <version>0.9.0</version>
   <name>mqtt-dq</name>
   <description>MQTT bridges and message queues on disk, beside any MQTT broker</description>
   <!-- Empty, so that the packages do not inherit the home page of the parent. -->
@@ -37,6 +37,7 @@
     <typesafe-config.version>1.4.10</typesafe-config.version>
     <picocli.version>4.7.7</picocli.version>
     <re2j.version>1.9</re2j.version>
+    <roaringbitmap.version>1.6.30</roaringbitmap.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <!-- test -->
     <!-- Each JVM lives for minutes, and shares two processors with others: the second compiler costs more than it saves.
@@ -173,6 +174,11 @@
       <groupId>com.google.re2j</groupId>
       <artifactId>re2j</artifactId>
       <version>${re2j.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.roaringbitmap</groupId>
+      <artifactId>RoaringBitmap</artifactId>
+      <version>${roaringbitmap.version}</version>
     </dependency>
     <!-- Native cryptography for TLS. NativeCrypto loads the jar that suits the processor. -->
     <dependency>
