@@ -12,7 +12,7 @@ const DAY = 86_400_000;
 const NEARLY = 90;
 
 /** What is given up for these reasons can be sent again. */
-const KEPT = ['hung_up', 'retries_exhausted', 'invalid_topic', 'packet_too_large'];
+const KEPT = ['hung_up', 'retries_exhausted', 'invalid_topic', 'packet_too_large', 'clock_step'];
 
 export const addressOf = {
   bridge: name => `#/bridges/${encodeURIComponent(name)}`,

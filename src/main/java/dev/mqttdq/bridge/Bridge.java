@@ -359,6 +359,9 @@ final class Bridge implements Running {
         return deadLetters().resend(found, (letter, listener) -> {
             if (unbatcher != null && letter.reason() == DropReason.INVALID_BATCH) {
                 unbatcher.resend(letter.message(), listener);
+            } else if (letter.reason() == DropReason.CLOCK_STEP) {
+                // With its old stamp, it would expire again.
+                append(letter.arrivingNow(context.wallClock()), Append.RESENT, listener);
             } else {
                 append(letter.message(), Append.RESENT, listener);
             }

@@ -8,11 +8,18 @@ import java.time.InstantSource;
  */
 public interface AgeClock extends InstantSource {
 
-    /** The time that the stamp would have had if the clock had always been right. */
+    /** The time from which the stamp's age is proven. No observed step of the system clock makes it earlier. */
     long corrected(long stamp);
+
+    /** The time of the stamp if the system clock was right when its run ended. Never after {@link #corrected}. */
+    long presumed(long stamp);
 
     /** Any other clock has no corrections. */
     static long corrected(InstantSource clock, long stamp) {
         return clock instanceof AgeClock correcting ? correcting.corrected(stamp) : stamp;
+    }
+
+    static long presumed(InstantSource clock, long stamp) {
+        return clock instanceof AgeClock correcting ? correcting.presumed(stamp) : stamp;
     }
 }

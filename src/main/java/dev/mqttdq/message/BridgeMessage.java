@@ -78,10 +78,38 @@ public record BridgeMessage(
         return new BridgeMessage(topic, payload, qos, retain, arrivedAtMillis, properties.withUserProperties(all));
     }
 
-    /** The message with the arrival time that the clock now knows to be right. */
+    /**
+     * The message with its proven age. Message Expiry protects against stale commands, so the interval is shortened by
+     * the age that only a clock step suggests.
+     */
     public BridgeMessage correctedBy(InstantSource clock) {
+        BridgeMessage proven = withProvenAge(clock);
+        Long interval = properties.messageExpiry();
+        if (interval == null) {
+            return proven;
+        }
+        long stepSeconds = (proven.arrivedAtMillis - AgeClock.presumed(clock, arrivedAtMillis)) / 1000;
+        if (stepSeconds <= 0) {
+            return proven;
+        }
+        MessageProperties shortened = properties.withMessageExpiry(Math.max(0, interval - stepSeconds));
+        return new BridgeMessage(topic, payload, qos, retain, proven.arrivedAtMillis, shortened);
+    }
+
+    /** Like {@link #correctedBy}, but no clock step counts towards its expiry either. */
+    public BridgeMessage withProvenAge(InstantSource clock) {
         long corrected = AgeClock.corrected(clock, arrivedAtMillis);
         return corrected == arrivedAtMillis ? this : withArrival(corrected);
+    }
+
+    /**
+     * Whether this message, as it is stored, has expired only because the system clock stepped. It may be fresh, so it
+     * must become a dead letter.
+     */
+    public boolean isExpiredByClockStep(InstantSource clock) {
+        long now = clock.millis();
+        return correctedBy(clock).unexpired(now).isEmpty()
+                && withProvenAge(clock).unexpired(now).isPresent();
     }
 
     /** The same message in another clock's time base. */

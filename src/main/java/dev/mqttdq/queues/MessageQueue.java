@@ -301,12 +301,7 @@ final class MessageQueue implements Running {
                 && settings.deadLetterLimits()
                 && settings.deadLetterQueue() != null;
         CompletableFuture<Void> stored = new CompletableFuture<>();
-        boolean accepted = !mayCycle
-                && intake.take(
-                        letter.message()
-                                .correctedBy(runtime.wallClock())
-                                .arrivingAt(runtime.wallClock().millis()),
-                        AppendListener.of(stored));
+        boolean accepted = !mayCycle && intake.take(letter.arrivingNow(runtime.wallClock()), AppendListener.of(stored));
         return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
     }
 
@@ -332,11 +327,8 @@ final class MessageQueue implements Running {
     /** Enqueues them with a new arrival time and without a key, so that none replaces a newer message. */
     @Override
     public int resend(List<Found> found) {
-        long now = runtime.wallClock().millis();
         return deadLetters.resend(
-                found,
-                (letter, listener) -> store.append(
-                        letter.message().correctedBy(runtime.wallClock()).arrivingAt(now), listener));
+                found, (letter, listener) -> store.append(letter.arrivingNow(runtime.wallClock()), listener));
     }
 
     PartitionSnapshot stored() {

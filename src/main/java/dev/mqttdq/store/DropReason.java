@@ -50,7 +50,9 @@ public enum DropReason implements Labelled {
     /** Its properties could not be decoded. */
     MALFORMED,
     /** A bridge with {@code unbatch} received a batch that is damaged, too large or of an unknown format. */
-    INVALID_BATCH;
+    INVALID_BATCH,
+    /** Its Message Expiry Interval ran out only because the system clock stepped. */
+    CLOCK_STEP;
 
     private static final List<DropReason> OF_BRIDGES =
             List.copyOf(EnumSet.complementOf(EnumSet.of(LIMIT, MAX_DELIVERIES, KEY_FAILED)));

@@ -71,7 +71,7 @@ class ClockScenariosTest {
     }
 
     @Test
-    void aStepAfterALongPowerFailureAgesOnlyTheEarlierMessages() {
+    void aStepAfterALongPowerFailureWithholdsOnlyTheExpiredCommands() {
         site.start(SETTINGS);
         publish("a/old", 1);
         Instant lasting = publish("a/lasting", 30);
@@ -84,9 +84,35 @@ class ClockScenariosTest {
         error = Duration.ZERO;
         site.run();
 
-        assertThat(site.bridge("up").oldestAgeMs()).isGreaterThan(ofDays(10).toMillis());
-        assertOnlyFreshIsDelivered(published);
+        site.uplink.setState(Link.State.UP);
+        site.run();
+        assertThat(site.cloud.values("a/old")).isEmpty();
+        assertThat(site.cloud.values("aged/#")).containsExactlyInAnyOrder("a/lasting", "a/fresh");
+        assertThat(arrivalOf("a/fresh")).isCloseTo(published, within(ofSeconds(1)));
         assertThat(arrivalOf("a/lasting")).isCloseTo(lasting, within(ofSeconds(1)));
+        assertThat(site.bridge("up").losses().deadLetters()).isOne();
+        assertThat(site.bridge("up").statusReason()).contains("dead letters", "the system clock stepped");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-10, 0", "0, 365"})
+    void aStepAfterARestartDropsNothing(int daysBefore, int daysAfter) {
+        site.run(ofDays(10));
+        error = ofDays(daysBefore);
+        site.start(SETTINGS);
+        publish("a/fresh", 1_000);
+        site.stop();
+        site.start(SETTINGS);
+
+        error = ofDays(daysAfter);
+        site.run(ofSeconds(75));
+        error = Duration.ZERO;
+        site.uplink.setState(Link.State.UP);
+        site.run();
+
+        assertThat(site.cloud.values("aged/#")).containsExactly("a/fresh");
+        assertThat(site.queues.operations().find("q").orElseThrow().stats().messages())
+                .isOne();
     }
 
     private void assertOnlyFreshIsDelivered(Instant published) {

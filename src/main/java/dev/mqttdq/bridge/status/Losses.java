@@ -36,6 +36,7 @@ public final class Losses {
 
     private static final Set<String> DEAD_LETTER_REASONS = Stream.of(
                     DropReason.HUNG_UP,
+                    DropReason.CLOCK_STEP,
                     DropReason.RETRIES_EXHAUSTED,
                     DropReason.INVALID_TOPIC,
                     DropReason.INVALID_BATCH,

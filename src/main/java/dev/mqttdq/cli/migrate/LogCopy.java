@@ -76,11 +76,9 @@ final class LogCopy {
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         List<Append> appends = new ArrayList<>();
         for (StoredMessage stored : batch) {
-            BridgeMessage message = stored.message();
-            long arrival = clock.toWallTime(message.arrivedAtMillis()).toEpochMilli();
+            BridgeMessage message = clock.inWallTime(stored.message());
             CompletableFuture<Void> written = new CompletableFuture<>();
-            Append append =
-                    new Append(message.withArrival(arrival), keys.apply(stored.key()), AppendListener.of(written));
+            Append append = new Append(message, keys.apply(stored.key()), AppendListener.of(written));
             // The partition would refuse only this one, and leave a gap.
             if (append.bound() > PartitionQueues.largestRecordBytes()) {
                 throw new StorageException(

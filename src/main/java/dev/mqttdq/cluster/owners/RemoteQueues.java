@@ -155,7 +155,7 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
             String queue, Destination destination, List<DeadLetter> letters) {
         List<DeadLetter> corrected = letters.stream()
                 .map(letter -> new DeadLetter(
-                        letter.message().correctedBy(messageClock),
+                        letter.correctedMessage(messageClock),
                         letter.reason(),
                         letter.attempts(),
                         letter.detail(),

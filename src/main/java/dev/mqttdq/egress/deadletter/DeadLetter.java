@@ -2,6 +2,7 @@ package dev.mqttdq.egress.deadletter;
 
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.DropReason;
+import java.time.InstantSource;
 
 /**
  * An undeliverable message and the reason.
@@ -13,6 +14,20 @@ import dev.mqttdq.store.DropReason;
 public record DeadLetter(BridgeMessage message, DropReason reason, int attempts, String detail, long givenUpAtMillis) {
 
     private static final int FIELDS = 4;
+
+    /** The {@link #detail} of {@link DropReason#CLOCK_STEP}. */
+    public static final String CLOCK_STEP_DETAIL =
+            "it expired only because the system clock stepped, so it may still be valid";
+
+    /** The message as it arrives anew. A clock step that has made it a dead letter no longer counts. */
+    public BridgeMessage arrivingNow(InstantSource clock) {
+        return correctedMessage(clock).arrivingAt(clock.millis());
+    }
+
+    /** See {@link BridgeMessage#correctedBy}. A clock step alone does not make a dead letter expire. */
+    public BridgeMessage correctedMessage(InstantSource clock) {
+        return message.isExpiredByClockStep(clock) ? message.withProvenAge(clock) : message.correctedBy(clock);
+    }
 
     /** The metadata, in the form in which it is stored as the key of the message. */
     String toKey() {

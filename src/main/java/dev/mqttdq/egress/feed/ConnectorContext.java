@@ -31,7 +31,7 @@ public record ConnectorContext(
 
     /** When a message first reached the bridge, by the system clock. */
     public long arrivalMillis(StoredMessage stored) {
-        return AgeClock.corrected(runtime.wallClock(), Append.originalArrival(stored))
+        return AgeClock.presumed(runtime.wallClock(), Append.originalArrival(stored))
                 + sending.systemClock().millis()
                 - runtime.wallClock().millis();
     }

@@ -67,8 +67,13 @@ public final class DeliveryOutcomes {
         }
     }
 
-    /** Discards an expired message, and dead-letters any other. */
+    /** Discards a message that has provably expired, and dead-letters any other. */
     public void drop(PartitionFeed feed, StoredMessage stored, DropReason reason, int attempts, String detail) {
+        if (reason == DropReason.EXPIRED
+                && stored.message().isExpiredByClockStep(context.runtime().wallClock())) {
+            drop(feed, stored, DropReason.CLOCK_STEP, attempts, DeadLetter.CLOCK_STEP_DETAIL);
+            return;
+        }
         if (attempts > 0) {
             feed.endRejection(stored);
         }

@@ -126,9 +126,7 @@ public sealed interface Outgoing {
     /** Null unless the message has expired or is too old. */
     static @Nullable Impossible expiry(BridgeMessage message, BridgeSettings settings, long nowMillis) {
         if (message.unexpired(nowMillis).isEmpty()) {
-            return new Impossible(
-                    DropReason.EXPIRED,
-                    "it expired after " + message.properties().messageExpiry() + " s");
+            return new Impossible(DropReason.EXPIRED, "its Message Expiry Interval has passed");
         }
         Duration maxAge = settings.queue().maxAge();
         return !maxAge.isZero() && nowMillis - message.arrivedAtMillis() >= maxAge.toMillis()

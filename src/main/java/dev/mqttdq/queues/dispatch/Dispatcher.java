@@ -330,6 +330,13 @@ public final class Dispatcher {
         long now = context.wallClock().millis();
         Optional<BridgeMessage> message =
                 stored.message().correctedBy(context.wallClock()).unexpired(now);
+        if (message.isEmpty() && stored.message().isExpiredByClockStep(context.wallClock())) {
+            DeadLetter letter =
+                    new DeadLetter(stored.message(), DropReason.CLOCK_STEP, 0, DeadLetter.CLOCK_STEP_DETAIL, now);
+            context.deadLetters()
+                    .accept(letter, () -> loop.execute(() -> settle(offset, Settlement.dropped(letter.reason()))));
+            return;
+        }
         if (message.isEmpty()) {
             settle(offset, Settlement.dropped(DropReason.EXPIRED));
             return;

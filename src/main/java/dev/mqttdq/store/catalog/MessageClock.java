@@ -1,11 +1,14 @@
 package dev.mqttdq.store.catalog;
 
 import dev.mqttdq.message.AgeClock;
+import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.catalog.ClockSetbacks.Setback;
 import dev.mqttdq.version.BuildInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -20,10 +23,10 @@ import org.springframework.scheduling.annotation.Scheduled;
  * unless the wall clock cannot have been right. Thread-safe.
  *
  * <ul>
- *   <li>A step belongs to the messages stamped since the start, which keep their age. Earlier messages keep their
- *       wall-clock time.
- *   <li>A wall clock before the build's date or the last known time is wrong. The messages that it stamps age only
- *       while the service runs, until the wall clock is plausible.
+ *   <li>A step adds to no message's proven age, because earlier runs may have had the same wrong clock. It adds to the
+ *       presumed age of the messages of earlier runs.
+ *   <li>A wall clock before the build's date or the last known time is suspect. A downtime in which it catches up does
+ *       not count for the messages that it has stamped.
  * </ul>
  */
 public final class MessageClock implements AgeClock, AutoCloseable {
@@ -31,7 +34,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(MessageClock.class);
 
     private static final String KEY = "clock.properties";
-    private static final int VERSION = 2;
+    private static final int VERSION = 3;
 
     /** Earlier releases can read a file that needs no newer key. */
     private static final int VERSION_WITHOUT_CORRECTIONS = 1;
@@ -49,22 +52,25 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     private final @Nullable Catalog catalog;
     private final long buildMillis;
 
-    /** The first stamp that a step of the wall clock belongs to. */
-    private final long firstStamp;
+    /** The first stamp of this run, or of the wrong clock that a step in this run has corrected. */
+    private long firstStamp;
 
     private volatile Alignment alignment;
 
-    /** Whether the stamps from {@link #firstStamp} come from a wall clock that cannot be right. */
-    private boolean implausible;
+    private final ClockSetbacks setbacks;
 
-    private long storedOffset;
+    /** Whether the wall clock of this run is before the build's date, or began before the end of the previous run. */
+    private boolean behind;
+
     private long saveAt;
 
     /**
      * @param skew wall clock minus monotonic clock
      * @param offset this clock minus wall clock
+     * @param corrections lead to the presumed time of a stamp
+     * @param downtimes the part of the corrections that does not come from steps
      */
-    private record Alignment(long skew, long offset, StampCorrections corrections) {}
+    private record Alignment(long skew, long offset, StampCorrections corrections, StampCorrections downtimes) {}
 
     public MessageClock(InstantSource wallClock, LongSupplier nanoTime, Catalog catalog) {
         this(wallClock, nanoTime, catalog, BuildInfo.TIME);
@@ -76,33 +82,60 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         this.catalog = catalog;
         buildMillis = buildTime.toEpochMilli();
         Properties stored = load(catalog);
-        storedOffset = number(catalog, stored, "offset");
-        long reached = number(catalog, stored, "reached");
+        setbacks = value(catalog, stored, "setbacks", "", ClockSetbacks::parse);
+        long offset = number(catalog, stored, "offset");
         StampCorrections corrections = value(catalog, stored, "corrections", "", StampCorrections::parse);
-        boolean known = stored.containsKey("reached");
-        // Earlier releases did not record the first implausible stamp, so all their stamps count as implausible.
-        boolean wasImplausible = stored.containsKey("implausible") || (known && reached - storedOffset < buildMillis);
-        long firstImplausible = number(catalog, stored, "implausible");
+        // Version 2 does not tell steps from downtimes.
+        StampCorrections downtimes =
+                value(catalog, stored, "downtimes", corrections.onlyForward().format(), StampCorrections::parse);
+        alignment = new Alignment(measureSkew(), offset, corrections, downtimes);
 
         long wall = wallClock.millis();
-        implausible = wall < buildMillis || (known && wall + storedOffset < reached - STEP_MILLIS);
-        // After a boot in the past, continue from the last known time. This is stored only if a step confirms it.
-        long offset = known && implausible ? reached - wall : Math.max(storedOffset, reached - wall);
-        long now = wall + offset;
-        firstStamp = wasImplausible && implausible ? firstImplausible : now;
-        if (wasImplausible && !implausible) {
-            corrections = corrections.plus(now, now - reached).plus(firstImplausible, reached - now);
-            log.info(
-                    "The system clock was wrong in the previous run; the downtime does not count towards the age of its messages");
-        } else if (implausible) {
+        boolean hadSetbacks = false;
+        behind = wall < buildMillis;
+        if (stored.containsKey("reached")) {
+            long reached = number(catalog, stored, "reached");
+            boolean wasWrong = stored.containsKey("implausible") || reached - offset < buildMillis;
+            if (wasWrong && setbacks.isEmpty()) {
+                // Version 1 does not record the first wrong stamp, so all its stamps count as wrong.
+                setbacks.add(number(catalog, stored, "implausible"), offset);
+            }
+            hadSetbacks = !setbacks.isEmpty();
+            alignment = resume(alignment, reached, wall, wasWrong);
+        } else if (behind) {
+            setbacks.add(wall + offset, offset);
+        }
+        firstStamp = wall + alignment.offset();
+        if (behind) {
             log.warn(
-                    "The system clock is behind ({}); downtime does not count towards message age until it is set",
+                    "The system clock ({}) is behind the build date or the previous run; the downtime does not count towards message age",
                     Instant.ofEpochMilli(wall));
         }
-        alignment = new Alignment(measureSkew(), offset, corrections);
-        if (implausible || wasImplausible) {
+        if (behind || hadSetbacks) {
             save();
         }
+    }
+
+    /** Decides how much of the time since the previous run counts as age. */
+    private Alignment resume(Alignment previous, long reached, long wall, boolean wasWrong) {
+        long withoutDowntime = reached - wall;
+        if (!wasWrong && (behind || withoutDowntime > previous.offset() + STEP_MILLIS)) {
+            behind = true;
+            setbacks.add(reached, previous.offset());
+        }
+        Setback recovered = behind ? null : setbacks.recover(withoutDowntime - STEP_MILLIS);
+        if (recovered == null) {
+            long offset = behind || wasWrong ? withoutDowntime : Math.max(previous.offset(), withoutDowntime);
+            return new Alignment(previous.skew(), offset, previous.corrections(), previous.downtimes());
+        }
+        log.info(
+                "The system clock was wrong in the previous run; the downtime does not count towards the age of its messages");
+        long now = Math.max(reached, wall + recovered.offset());
+        return new Alignment(
+                previous.skew(),
+                now - wall,
+                previous.corrections().withoutDowntime(recovered.firstStamp(), reached, now),
+                previous.downtimes().withoutDowntime(recovered.firstStamp(), reached, now));
     }
 
     /** The plain wall clock. Instances that share messages need one time base, so none can compensate its own steps. */
@@ -111,8 +144,8 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         nanoTime = () -> TimeUnit.MILLISECONDS.toNanos(wallClock.millis());
         catalog = null;
         buildMillis = 0;
-        firstStamp = 0;
-        alignment = new Alignment(0, 0, StampCorrections.NONE);
+        setbacks = new ClockSetbacks();
+        alignment = new Alignment(0, 0, StampCorrections.NONE, StampCorrections.NONE);
     }
 
     /** An unreadable file must not stop all bridges. */
@@ -169,7 +202,20 @@ public final class MessageClock implements AgeClock, AutoCloseable {
 
     @Override
     public long corrected(long stamp) {
+        Alignment current = alignment;
+        // A step back shows that the downtime before this run may have been counted too long.
+        return Math.max(current.downtimes().apply(stamp), current.corrections().apply(stamp));
+    }
+
+    @Override
+    public long presumed(long stamp) {
         return alignment.corrections().apply(stamp);
+    }
+
+    /** Converts a stored message for a store that uses the plain wall clock. It keeps its proven age. */
+    public BridgeMessage inWallTime(BridgeMessage message) {
+        BridgeMessage corrected = message.correctedBy(this);
+        return corrected.withArrival(corrected.arrivedAtMillis() - alignment.offset());
     }
 
     /** Converts a stamp for display. */
@@ -190,14 +236,32 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         long step = skew - before.skew();
         if (Math.abs(step) >= STEP_MILLIS / 2) {
             long offset = before.offset() - step;
-            alignment = new Alignment(skew, offset, before.corrections().plus(firstStamp, offset - storedOffset));
-            storedOffset = offset;
-            implausible = wallClock.millis() < buildMillis;
+            alignment = new Alignment(skew, offset, correctionsAfterStep(before, offset), before.downtimes());
             log.warn(
-                    "The system clock stepped by {} s; the step does not count towards the age of messages received since the start",
+                    "The system clock stepped by {} s; the step counts only towards the Message Expiry of messages from before the start",
                     step / 1000);
             save();
         }
+    }
+
+    private StampCorrections correctionsAfterStep(Alignment before, long offset) {
+        long wall = wallClock.millis();
+        if (wall < buildMillis) {
+            if (!behind) {
+                setbacks.add(wall + offset, before.offset());
+            }
+            behind = true;
+            return before.corrections();
+        }
+        Setback corrected = setbacks.recover(offset - STEP_MILLIS);
+        if (corrected == null) {
+            corrected = behind ? setbacks.latest() : new Setback(firstStamp, before.offset());
+        }
+        // A clock that was just set is more credible than any earlier one.
+        setbacks.clear();
+        behind = false;
+        firstStamp = Math.min(firstStamp, corrected.firstStamp());
+        return before.corrections().plus(firstStamp, offset - corrected.offset());
     }
 
     /** Retries if the thread was paused between the readings, which would look like a step. */
@@ -229,16 +293,20 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         }
         long now = millis();
         Properties state = new Properties();
-        state.setProperty("offset", Long.toString(storedOffset));
+        state.setProperty("offset", Long.toString(alignment.offset()));
         state.setProperty("reached", Long.toString(now));
-        if (implausible) {
-            state.setProperty("implausible", Long.toString(firstStamp));
+        Map<String, String> lists = Map.of(
+                "setbacks",
+                setbacks.format(),
+                "corrections",
+                alignment.corrections().format(),
+                "downtimes",
+                alignment.downtimes().format());
+        int version = VERSION_WITHOUT_CORRECTIONS;
+        if (!lists.values().stream().allMatch(String::isEmpty)) {
+            lists.forEach(state::setProperty);
+            version = VERSION;
         }
-        String corrections = alignment.corrections().format();
-        if (!corrections.isEmpty()) {
-            state.setProperty("corrections", corrections);
-        }
-        int version = implausible || !corrections.isEmpty() ? VERSION : VERSION_WITHOUT_CORRECTIONS;
         saveAt = now + SAVE_INTERVAL_MILLIS;
         try {
             new VersionedProperties(version, state).write(catalog, KEY);

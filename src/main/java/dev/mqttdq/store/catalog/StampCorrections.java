@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
 /** The corrections that a {@link MessageClock} applies to the stamps of earlier runs. They keep the stamps' order. */
@@ -54,17 +55,33 @@ record StampCorrections(List<Shift> shifts) {
                 .toList());
     }
 
+    /** Omits the shifts that add to an age. */
+    StampCorrections onlyForward() {
+        return new StampCorrections(
+                shifts.stream().filter(shift -> shift.millis > 0).toList());
+    }
+
+    /** Removes the time from {@code stopped} to {@code started} from the age of the stamps since {@code firstStamp}. */
+    StampCorrections withoutDowntime(long firstStamp, long stopped, long started) {
+        return plus(started, started - stopped).plus(firstStamp, stopped - started);
+    }
+
     String format() {
         return shifts.stream().map(shift -> shift.before + "/" + shift.millis).collect(Collectors.joining(","));
     }
 
     /** @throws NumberFormatException if the text is not from {@link #format} */
     static StampCorrections parse(String text) {
-        return new StampCorrections(Arrays.stream(text.split(","))
+        return new StampCorrections(parsePairs(text, Shift::new));
+    }
+
+    /** Parses comma-separated pairs of the form {@code <number>/<number>}. */
+    static <T> List<T> parsePairs(String text, BiFunction<Long, Long, T> factory) {
+        return Arrays.stream(text.split(","))
                 .filter(pair -> !pair.isEmpty())
-                .map(pair -> new Shift(
+                .map(pair -> factory.apply(
                         Long.parseLong(pair.substring(0, Math.max(0, pair.indexOf('/')))),
                         Long.parseLong(pair.substring(pair.indexOf('/') + 1))))
-                .toList());
+                .toList();
     }
 }

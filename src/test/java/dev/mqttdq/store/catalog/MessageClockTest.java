@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MessageClockTest {
 
     private static final long DAY = Duration.ofDays(1).toMillis();
+    private static final long BUILD = 1_800_000_000_000L - 100 * DAY;
 
     @TempDir
     Path directory;
@@ -36,7 +37,7 @@ class MessageClockTest {
                 () -> Instant.ofEpochMilli(trueTime() + error.get()),
                 () -> elapsed.get() * 1_000_000,
                 new DiskCatalog(directory),
-                Instant.ofEpochMilli(1_800_000_000_000L - 100 * DAY));
+                Instant.ofEpochMilli(BUILD));
     }
 
     @Test
@@ -73,9 +74,94 @@ class MessageClockTest {
         }
     }
 
-    /** Each boot has the right time, the last known time or one before the build, and may be corrected by a step. */
+    /**
+     * The clock is right, restarts at its last time, is before the build, or is a year ahead. Only a jump between two
+     * runs that looks like downtime may add to an age.
+     */
     @Test
-    void noSequenceOfBootsMakesAMessageOlderThanItIs() {
+    void noSequenceOfBootsRestartsAndStepsMakesAMessageOlderThanItIs() throws IOException {
+        for (int seed = 0; seed < Integer.getInteger("clock.seeds", 30); seed++) {
+            Files.deleteIfExists(directory.resolve("clock.properties"));
+            error.set(0);
+            checkRandomSequence(seed);
+        }
+    }
+
+    private void checkRandomSequence(int seed) {
+        Random random = new Random(seed);
+        Map<Long, Long> earliestTimes = new HashMap<>();
+        Map<Long, Long> lastPlausibleErrors = new HashMap<>();
+        MessageClock clock = start();
+        for (int event = 0; event < 12; event++) {
+            int kind = random.nextInt(3);
+            long downtime = kind == 0 ? random.nextLong(10_000, 20 * DAY) : 10_000;
+            long next = List.of(0L, 0L, error.get() - downtime, -trueTime(), 365 * DAY)
+                    .get(random.nextInt(5));
+            if (kind == 2) {
+                error.set(next);
+            } else {
+                clock.close();
+                elapsed.addAndGet(downtime);
+                error.set(kind == 0 ? next : error.get());
+                lastPlausibleErrors.forEach(
+                        (stamp, last) -> earliestTimes.merge(stamp, -Math.max(0, error.get() - last), Long::sum));
+                clock = start();
+            }
+            clock.poll();
+            elapsed.addAndGet(5_000);
+            earliestTimes.put(clock.millis(), trueTime());
+            elapsed.addAndGet(5_000);
+            for (Map.Entry<Long, Long> message : earliestTimes.entrySet()) {
+                assertThat(clock.millis() - clock.corrected(message.getKey()))
+                        .as("seed %d, event %d", seed, event)
+                        .isBetween(0L, trueTime() - message.getValue());
+                if (trueTime() + error.get() >= BUILD) {
+                    lastPlausibleErrors.put(message.getKey(), error.get());
+                }
+            }
+        }
+    }
+
+    @Test
+    void downtimeCountsAgainAfterARunAYearAhead() {
+        error.set(365 * DAY);
+        start().close();
+        error.set(0);
+        long stamp = stampOfOneRun();
+        elapsed.addAndGet(10 * DAY);
+        assertThat(ageAtNextStart(stamp)).isEqualTo(10 * DAY);
+
+        error.set(-30 * DAY);
+        long behind = stampOfOneRun();
+        start().close();
+        error.set(0);
+        assertThat(ageAtNextStart(behind)).isZero();
+    }
+
+    private long stampOfOneRun() {
+        try (MessageClock clock = start()) {
+            return clock.millis();
+        }
+    }
+
+    private long ageAtNextStart(long stamp) {
+        try (MessageClock clock = start()) {
+            return clock.millis() - clock.corrected(stamp);
+        }
+    }
+
+    @Test
+    void readsVersion3() throws IOException {
+        Files.copy(Path.of("src/test/upgrade/clock-3.properties"), directory.resolve("clock.properties"));
+
+        assertThat(start().toWallTime(1_799_970_000_000L).toEpochMilli()).isEqualTo(1_799_970_000_000L);
+        assertThat(ageAtNextStart(1_799_970_000_000L)).isEqualTo(30_000_000 - 60_000);
+        assertThat(ageAtNextStart(1_799_990_000_000L)).isEqualTo(1_000);
+    }
+
+    /** Each boot has the right time, the last known time and then a step, or a time before the build. */
+    @Test
+    void showsTheTrueTimesOfRunsThatEndedWithTheRightClock() {
         Random random = new Random(3);
         Map<Long, Long> trueTimes = new HashMap<>();
         List<Long> exact = new ArrayList<>();
@@ -84,7 +170,6 @@ class MessageClockTest {
             elapsed.addAndGet(downtime);
             int kind = random.nextInt(3);
             error.set(List.of(0L, error.get() - downtime, -trueTime()).get(kind));
-            // Nothing shows that the last known time is wrong, unless a step follows.
             boolean corrected = kind == 1 || random.nextBoolean();
             try (MessageClock clock = start()) {
                 elapsed.addAndGet(5_000);
