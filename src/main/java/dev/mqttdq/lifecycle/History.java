@@ -2,7 +2,6 @@ package dev.mqttdq.lifecycle;
 
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
-import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -10,10 +9,9 @@ import java.time.InstantSource;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -25,9 +23,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * The last 24 hours of each bridge or queue of this instance, with one point per minute. It is stored in two small
- * files, one per UTC day. Minutes in which nothing changed are written only once an hour, to spare flash storage. If
- * the files cannot be written, the history lasts until the process ends. Thread-safe.
+ * The last 24 hours of each bridge or queue of this instance, with one point per minute. It is stored in two
+ * files, one per UTC day, and read only on request, so that it costs neither heap nor start time. Minutes in which
+ * nothing changed are written only once an hour, to spare flash storage. While the files cannot be written, the latest
+ * points stay in memory. Thread-safe.
  */
 public final class History implements AutoCloseable {
 
@@ -36,14 +35,13 @@ public final class History implements AutoCloseable {
     private static final int MINUTES = 24 * 60;
     private static final int SECONDS = 60;
     private static final int MAX_UNWRITTEN_MINUTES = 60;
+    private static final int MAX_UNWRITTEN_LINES = 20_000;
     private static final Pattern LINE = Pattern.compile("\\d{1,9},[^,]+(,\\d{1,9}){4},[a-z]+");
 
     private final Supplier<List<Sample>> samples;
     private final Catalog catalog;
     private final String group;
     private final InstantSource clock;
-    /** Ring buffers by name, indexed by minute. */
-    private final Map<String, Point[]> days = new HashMap<>();
 
     private Map<String, Sample> before = Map.of();
     private final List<String> unwritten = new ArrayList<>();
@@ -77,6 +75,17 @@ public final class History implements AutoCloseable {
                     now.status);
         }
 
+        private static Point parse(String line) {
+            String[] fields = line.split(",");
+            return new Point(
+                    Integer.parseInt(fields[0]),
+                    Integer.parseInt(fields[2]),
+                    Integer.parseInt(fields[3]),
+                    Integer.parseInt(fields[4]),
+                    Integer.parseInt(fields[5]),
+                    fields[6]);
+        }
+
         private static int number(long count) {
             return (int) Math.max(0, Math.min(count, 999_999_999));
         }
@@ -108,19 +117,6 @@ public final class History implements AutoCloseable {
         this.catalog = catalog;
         this.group = group;
         this.clock = clock;
-        load();
-    }
-
-    private void load() {
-        try {
-            for (String key : documents()) {
-                catalog.read(key)
-                        .ifPresent(day ->
-                                new String(day, StandardCharsets.UTF_8).lines().forEach(this::read));
-            }
-        } catch (StorageException e) {
-            log.warn("Cannot load the history: {}; starting with an empty one", e.getMessage());
-        }
     }
 
     private int minute() {
@@ -131,24 +127,31 @@ public final class History implements AutoCloseable {
         return catalog.list(group).stream().filter(key -> key.endsWith(".csv")).toList();
     }
 
-    /** Skips a line that a crash has truncated. */
-    private void read(String line) {
-        if (LINE.matcher(line).matches()) {
-            String[] fields = line.split(",");
-            put(
-                    URLDecoder.decode(fields[1], StandardCharsets.UTF_8),
-                    new Point(
-                            Integer.parseInt(fields[0]),
-                            Integer.parseInt(fields[2]),
-                            Integer.parseInt(fields[3]),
-                            Integer.parseInt(fields[4]),
-                            Integer.parseInt(fields[5]),
-                            fields[6]));
+    /** A ring buffer, indexed by minute. The files are read without the lock, which {@link #note} needs. */
+    private Point[] read(String name, int now) {
+        Point[] day = new Point[MINUTES];
+        String field = "," + URLEncoder.encode(name, StandardCharsets.UTF_8) + ",";
+        Consumer<String> collect = line -> {
+            // The pattern skips a line that a crash has truncated.
+            if (line.startsWith(field, line.indexOf(',')) && LINE.matcher(line).matches()) {
+                Point point = Point.parse(line);
+                if (isRecent(point, now)) {
+                    day[point.minute() % MINUTES] = point;
+                }
+            }
+        };
+        List<String> latest = unwrittenLines();
+        try {
+            documents().forEach(key -> catalog.readLines(key, collect));
+        } catch (StorageException e) {
+            log.warn("Cannot read the history: {}; the chart is incomplete", e.getMessage());
         }
+        latest.forEach(collect);
+        return day;
     }
 
-    private void put(String name, Point point) {
-        days.computeIfAbsent(name, any -> new Point[MINUTES])[point.minute() % MINUTES] = point;
+    private synchronized List<String> unwrittenLines() {
+        return List.copyOf(unwritten);
     }
 
     /** Records the minute since the last call. */
@@ -156,19 +159,18 @@ public final class History implements AutoCloseable {
     synchronized void note() {
         int minute = minute();
         Map<String, Sample> now = samples.get().stream().collect(Collectors.toMap(Sample::name, sample -> sample));
-        loadIfTakenOver(now.keySet());
+
         now.forEach((name, sample) -> {
             Sample last = before.get(name);
             if (last != null) {
-                Point point = Point.of(minute, last, sample);
-                put(name, point);
-                unwritten.add(point.line(name));
+                unwritten.add(Point.of(minute, last, sample).line(name));
             }
         });
         boolean idle = now.equals(before) && !catalog.isShared();
         before = now;
-        days.values().removeIf(day -> Stream.of(day).noneMatch(point -> isRecent(point, minute)));
-        if (!idle || Math.abs(minute - writtenMinute) >= MAX_UNWRITTEN_MINUTES) {
+        if (!idle
+                || unwritten.size() >= MAX_UNWRITTEN_LINES
+                || Math.abs(minute - writtenMinute) >= MAX_UNWRITTEN_MINUTES) {
             write();
         }
     }
@@ -176,13 +178,6 @@ public final class History implements AutoCloseable {
     @Override
     public synchronized void close() {
         write();
-    }
-
-    /** The former owner has written the earlier points. */
-    private void loadIfTakenOver(Set<String> names) {
-        if (catalog.isShared() && !before.keySet().containsAll(names)) {
-            load();
-        }
     }
 
     private static boolean isRecent(@Nullable Point point, int now) {
@@ -194,7 +189,6 @@ public final class History implements AutoCloseable {
             return;
         }
         String lines = String.join("\n", unwritten);
-        unwritten.clear();
         writtenMinute = minute();
         LocalDate today = LocalDate.ofInstant(clock.instant(), ZoneOffset.UTC);
         String key = group + "/" + today + ".csv";
@@ -202,22 +196,26 @@ public final class History implements AutoCloseable {
             List<String> stored = documents();
             String yesterday = group + "/" + today.minusDays(1) + ".csv";
             stored.stream().filter(old -> old.compareTo(yesterday) < 0).forEach(catalog::delete);
-            String text = (stored.contains(key) ? "" : HEADER) + lines + "\n";
+            // A failed append may have left half a line.
+            String text = (stored.contains(key) ? "" : HEADER) + (failed ? "\n" : "") + lines + "\n";
             catalog.append(key, text.getBytes(StandardCharsets.UTF_8));
+            unwritten.clear();
             failed = false;
         } catch (StorageException e) {
             if (!failed) {
-                log.warn("Cannot save the history: {}; it is kept in memory until a restart", e.getMessage());
+                log.warn("Cannot save the history: {}; retrying", e.getMessage());
             }
             failed = true;
+            unwritten
+                    .subList(0, Math.max(0, unwritten.size() - MAX_UNWRITTEN_LINES))
+                    .clear();
         }
     }
 
     /** The last day of a bridge or queue, from its first known minute; empty if there is none. */
-    public synchronized Day of(String name) {
-        loadIfTakenOver(Set.of(name));
+    public Day of(String name) {
         int now = minute();
-        Point[] day = days.getOrDefault(name, new Point[MINUTES]);
+        Point[] day = read(name, now);
         int first = Stream.of(day)
                 .filter(point -> isRecent(point, now))
                 .mapToInt(Point::minute)

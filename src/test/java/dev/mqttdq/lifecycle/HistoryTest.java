@@ -91,6 +91,20 @@ class HistoryTest {
         assertThat(file).content().hasLineCount(63);
     }
 
+    @Test
+    void keepsThePointsOfAFailedWriteAndWritesThemLater() throws Exception {
+        Path obstacle = Files.createDirectory(directory.resolve("2026-01-15.csv"));
+        begin();
+        minutes(2);
+        assertThat(history.of("a").in()).containsExactly(10, 10);
+
+        Files.delete(obstacle);
+        history.close();
+        begin();
+
+        assertThat(history.of("a").in()).containsExactly(10, 10);
+    }
+
     private void idleMinutes(int count) {
         for (int i = 0; i < count; i++) {
             now = now.plusSeconds(60);

@@ -1,8 +1,10 @@
 package dev.mqttdq.store.catalog;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -21,6 +23,13 @@ public interface Catalog {
     }
 
     Optional<byte[]> read(String key);
+
+    /** Visits the lines of an appended text, which may be too large to hold in memory. */
+    default void readLines(String key, Consumer<String> visitor) {
+        read(key)
+                .ifPresent(
+                        text -> new String(text, StandardCharsets.UTF_8).lines().forEach(visitor));
+    }
 
     /** The sorted keys in a group. */
     List<String> list(String group);

@@ -4,8 +4,10 @@ import dev.mqttdq.file.AtomicFile;
 import dev.mqttdq.file.Disk;
 import dev.mqttdq.file.VersionedFile;
 import dev.mqttdq.store.catalog.Catalog;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -14,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Stores each document as a file; its key is the path below one directory. */
 public final class DiskCatalog implements Catalog {
@@ -40,6 +43,22 @@ public final class DiskCatalog implements Catalog {
         return DiskErrors.wrapping("cannot read", file, () -> {
             try (InputStream content = Channels.newInputStream(disk.openForReading(file))) {
                 return Optional.of(content.readAllBytes());
+            }
+        });
+    }
+
+    @Override
+    public void readLines(String key, Consumer<String> visitor) {
+        Path file = root.resolve(key);
+        if (Files.notExists(file)) {
+            return;
+        }
+        DiskErrors.run("cannot read", file, () -> {
+            try (BufferedReader lines = new BufferedReader(new InputStreamReader(
+                    Channels.newInputStream(disk.openForReading(file)), StandardCharsets.UTF_8))) {
+                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                    visitor.accept(line);
+                }
             }
         });
     }

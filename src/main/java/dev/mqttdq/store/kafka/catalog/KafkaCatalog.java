@@ -5,6 +5,7 @@ import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoreFutures;
 import dev.mqttdq.store.catalog.Catalog;
 import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -12,6 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -74,6 +76,14 @@ public final class KafkaCatalog implements Catalog {
         whole.ifPresent(joined::writeBytes);
         parts.forEach(part -> view.read(part).ifPresent(joined::writeBytes));
         return Optional.of(joined.toByteArray());
+    }
+
+    @Override
+    public void readLines(String key, Consumer<String> visitor) {
+        Consumer<byte[]> split =
+                text -> new String(text, StandardCharsets.UTF_8).lines().forEach(visitor);
+        bestEffort.unsent(key).or(() -> view.read(key)).ifPresent(split);
+        view.keys(key + PART).forEach(part -> view.read(part).ifPresent(split));
     }
 
     @Override
