@@ -212,6 +212,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
             List.copyOf(pending.values()).stream().findFirst().ifPresent(this::warnIfSlow);
             blocking = !pending.isEmpty() && isFull();
             if (isRunning()) {
+                sources.setFull(subscription.bridge(), blocking);
                 monitor.publishersBlockedBy(sources.blocking(
                         subscription.bridge(), subscription.wanted().filter()));
                 scheduleCheck();

@@ -20,11 +20,14 @@ import dev.mqttdq.version.BuildInfo;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.actuate.info.InfoContributor;
@@ -215,6 +218,23 @@ public class ActuatorConfiguration {
                 .description("Version and commit of this instance")
                 .tags("version", BuildInfo.CURRENT.version(), "commit", BuildInfo.CURRENT.commit())
                 .register(registry);
+    }
+
+    @Bean
+    static PrometheusRegistry prometheusRegistry(ObjectProvider<SeriesMeters> meters) {
+        return new PrometheusRegistry() {
+            @Override
+            public MetricSnapshots scrape() {
+                meters.ifAvailable(SeriesMeters::refreshIfStale);
+                return super.scrape();
+            }
+
+            @Override
+            public MetricSnapshots scrape(Predicate<String> includedNames) {
+                meters.ifAvailable(SeriesMeters::refreshIfStale);
+                return super.scrape(includedNames);
+            }
+        };
     }
 
     @Bean

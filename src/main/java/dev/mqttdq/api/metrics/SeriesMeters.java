@@ -14,14 +14,19 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 /**
  * Registers the lines of {@link Series} as meters. Meters are added and removed with their bridges and queues, so none
- * becomes stale. All values come from one snapshot that is at most a second old, so a scrape is consistent.
+ * becomes stale. A scrape gets all values from one snapshot that is at most a second old. Between scrapes, many lines
+ * are refreshed less often, so that the cost of an idle service does not grow with them.
  */
 public final class SeriesMeters {
+
+    private static final int LINES_PER_SECOND = 500;
+    private static final int MAX_SKIPPED_SECONDS = 60;
 
     private final MeterRegistry registry;
     private final Supplier<Map<Line, Double>> lines;
     private final Map<Line, Meter> meters = new HashMap<>();
     private volatile Map<Line, Double> values = Map.of();
+    private int skippedSeconds;
 
     public SeriesMeters(MeterRegistry registry, Supplier<Map<Line, Double>> lines) {
         this.registry = registry;
@@ -35,9 +40,23 @@ public final class SeriesMeters {
         return registry.scrape();
     }
 
-    /** Registers meters for the current lines and removes all others. */
     @Scheduled(fixedDelay = 1_000)
+    synchronized void tick() {
+        if (++skippedSeconds > Math.min(MAX_SKIPPED_SECONDS, values.size() / LINES_PER_SECOND)) {
+            refresh();
+        }
+    }
+
+    /** Call it before a scrape. */
+    public synchronized void refreshIfStale() {
+        if (skippedSeconds > 0) {
+            refresh();
+        }
+    }
+
+    /** Registers meters for the current lines and removes all others. */
     public synchronized void refresh() {
+        skippedSeconds = 0;
         Map<Line, Double> now = lines.get();
         values = now;
         meters.entrySet().removeIf(meter -> {

@@ -14,6 +14,7 @@ public final class ListenerSources {
 
     private final Map<String, PublishTarget> byFlow = new ConcurrentHashMap<>();
     private final Set<String> draining = ConcurrentHashMap.newKeySet();
+    private final Set<String> full = ConcurrentHashMap.newKeySet();
     private final ClientProblems problems = new ClientProblems();
     private volatile boolean portOpen;
     private volatile @Nullable String portProblem;
@@ -30,7 +31,18 @@ public final class ListenerSources {
     }
 
     public void detach(String name, PublishTarget flow) {
-        byFlow.remove(name, flow);
+        if (byFlow.remove(name, flow)) {
+            full.remove(name);
+        }
+    }
+
+    /** Records whether a flow makes publishers wait, so that {@link #blocking} need not visit the others. */
+    public void setFull(String name, boolean isFull) {
+        if (isFull) {
+            full.add(name);
+        } else {
+            full.remove(name);
+        }
     }
 
     public @Nullable PublishTarget ofBridge(String bridge) {
@@ -45,9 +57,14 @@ public final class ListenerSources {
      * The name of another flow that {@linkplain PublishTarget#blocks holds up} this one's publishers; null for none.
      */
     public @Nullable String blocking(String name, TopicFilters filters) {
-        return byFlow.entrySet().stream()
-                .filter(flow -> !flow.getKey().equals(name) && flow.getValue().blocks(filters))
-                .map(Map.Entry::getKey)
+        if (full.isEmpty()) {
+            return null;
+        }
+        return full.stream()
+                .filter(other -> {
+                    PublishTarget flow = byFlow.get(other);
+                    return !other.equals(name) && flow != null && flow.blocks(filters);
+                })
                 .min(Comparator.naturalOrder())
                 .orElse(null);
     }

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * merged into the stored document; after a failure, it is saved with the next change or {@link #retry}. Thread-safe.
  */
 public final class StoredProperties {
+    /** A document up to this size is cheap enough to rewrite for each change. */
+    private static final int SMALL_ENTRIES = 100;
+
     private final Catalog catalog;
     private final String key;
     private final int version;
@@ -27,6 +31,8 @@ public final class StoredProperties {
     private long revision;
     private long modifications;
     private boolean failing;
+    private boolean deferred;
+    private @Nullable Executor later;
 
     /** @param onFailure receives the reason why a change was not saved */
     public StoredProperties(Catalog catalog, String key, int version, Consumer<String> onFailure) {
@@ -75,6 +81,35 @@ public final class StoredProperties {
         }
     }
 
+    /** Enables {@link #putLazily}. The executor must run each task after a short delay, or before the service stops. */
+    public synchronized void deferWith(Executor delayed) {
+        later = delayed;
+    }
+
+    /**
+     * Makes a change that a crash may undo without harm. A large local document is then saved later, so that a change
+     * to each of its entries does not rewrite it each time.
+     */
+    public synchronized void putLazily(String name, String value) {
+        if (later == null || catalog.isShared() || properties().size() <= SMALL_ENTRIES) {
+            put(name, value);
+        } else if (!value.equals(get(name))) {
+            unsaved.put(name, Optional.of(value));
+            properties().setProperty(name, value);
+            modifications++;
+            if (!deferred) {
+                deferred = true;
+                later.execute(this::saveDeferred);
+            }
+        }
+    }
+
+    private synchronized void saveDeferred() {
+        if (deferred) {
+            save();
+        }
+    }
+
     /** Converts all values in one write, if the document has an older version. */
     public synchronized void migrate(UnaryOperator<String> conversion) {
         if (current.version() < version) {
@@ -85,12 +120,13 @@ public final class StoredProperties {
     }
 
     /**
-     * Saves the changes of a failed write again, without reporting another failure. Returns whether all are saved now.
+     * Saves deferred changes and, without another report, those of a failed write. Returns whether all are saved.
      */
     public synchronized boolean retry() {
         if (failing) {
             save(reason -> {});
         }
+        saveDeferred();
         return !failing;
     }
 
@@ -99,6 +135,7 @@ public final class StoredProperties {
     }
 
     private void save(Consumer<String> report) {
+        deferred = false;
         Map<String, Optional<String>> changes = Map.copyOf(unsaved);
         apply(changes, current.properties());
         modifications++;

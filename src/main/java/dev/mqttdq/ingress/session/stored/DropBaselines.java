@@ -2,6 +2,7 @@ package dev.mqttdq.ingress.session.stored;
 
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.StoredProperties;
+import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -58,7 +59,12 @@ public final class DropBaselines {
             // Node names can change with each restart of a container.
             nodeKeys(clientId).skip(MAX_NODES - 1).forEach(key -> byNode.put(key, null));
         }
-        document(node).put(key(clientId, node), Long.toString(count));
+        document(node).putLazily(key(clientId, node), Long.toString(count));
+    }
+
+    void deferWith(Executor delayed) {
+        byClientId.deferWith(delayed);
+        byNode.deferWith(delayed);
     }
 
     private StoredProperties document(String node) {

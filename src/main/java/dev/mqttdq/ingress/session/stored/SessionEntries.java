@@ -5,7 +5,9 @@ import dev.mqttdq.store.catalog.StoredProperties;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,9 @@ public final class SessionEntries {
 
     private static final String SHARED_SUFFIX = ".shared";
     private static final int SHARED_VERSION = 1;
+
+    /** The QoS at the start of a granted filter's line. An unconfirmed filter has a question mark there. */
+    private static final Pattern GRANT = Pattern.compile("\n[012] ");
 
     private final Catalog catalog;
     private final String document;
@@ -63,7 +68,16 @@ public final class SessionEntries {
 
     /** @param value null to remove the entry */
     void put(String key, @Nullable String value) {
-        document(key).put(key, value);
+        if (value != null && onlyAdds(get(key), value)) {
+            document(key).putLazily(key, value);
+        } else {
+            document(key).put(key, value);
+        }
+    }
+
+    /** Whether a change only adds a session or grants. If a crash undoes it, the session just subscribes again. */
+    private static boolean onlyAdds(@Nullable String before, String after) {
+        return before == null || before.equals(GRANT.matcher(after).replaceAll("\n? "));
     }
 
     /**
@@ -76,6 +90,10 @@ public final class SessionEntries {
         // The update that failed has already been logged.
         return catalog.update(key.indexOf(SEPARATOR) < 0 ? document : document + SHARED_SUFFIX, Optional::orElseThrow)
                 .exceptionally(failure -> null);
+    }
+
+    void deferWith(Executor delayed) {
+        main.deferWith(delayed);
     }
 
     boolean retry() {

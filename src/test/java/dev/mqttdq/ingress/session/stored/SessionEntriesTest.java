@@ -1,0 +1,47 @@
+package dev.mqttdq.ingress.session.stored;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.store.catalog.Catalog;
+import dev.mqttdq.store.catalog.StoredProperties;
+import dev.mqttdq.store.catalog.VersionedProperties;
+import dev.mqttdq.store.disk.file.DiskCatalog;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SessionEntriesTest {
+
+    @Test
+    void amongManySessionsAGrantIsSavedLaterAndItsWithdrawalAtOnce(@TempDir Path directory) {
+        Catalog catalog = new DiskCatalog(directory);
+        Properties many = new Properties();
+        IntStream.range(0, 200).forEach(i -> many.put("c" + i, "server\nq\n? t"));
+        new VersionedProperties(3, many).write(catalog, "s");
+        List<String> failures = new ArrayList<>();
+        StoredProperties document = new StoredProperties(catalog, "s", 3, failures::add);
+        SessionEntries entries = new SessionEntries(document, catalog, "s", failures::add);
+        Supplier<Properties> stored =
+                () -> VersionedProperties.read(catalog, "s", 3).properties();
+
+        List<Runnable> delayed = new ArrayList<>();
+        entries.deferWith(delayed::add);
+
+        entries.put("c0", "server\nq\n1 t");
+        entries.put("new", "server\nq\n? t");
+        assertThat(entries.get("c0")).endsWith("1 t");
+        assertThat(stored.get()).isEqualTo(many);
+        assertThat(delayed).hasSize(1);
+        delayed.get(0).run();
+        assertThat(stored.get()).containsKey("new").containsEntry("c0", "server\nq\n1 t");
+
+        entries.put("c0", "server\nq\n? t");
+        assertThat(stored.get()).containsEntry("c0", "server\nq\n? t");
+        assertThat(failures).isEmpty();
+    }
+}
