@@ -66,6 +66,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     private final MessageRate consumed = new MessageRate();
     private Duration sessionExpiry;
     private int unreadAnswers;
+    private int awaitedSubacks;
     private boolean over;
 
     ClientHandler(
@@ -210,18 +211,24 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
             return;
         }
         int identifier = identifiers.isEmpty() ? 0 : (Integer) identifiers.get(0);
-        MqttMessage suback = subscriptions.subscribe(message.variableHeader().messageId(), topics, identifier);
-        CompletableFuture<?> made = subscriptions.makeMissing();
-        if (made.isDone()) {
-            subscribed(suback);
+        int packetId = message.variableHeader().messageId();
+        List<ClientSubscriptions.Request> requests = subscriptions.subscribe(topics, identifier);
+        CompletableFuture<?> decided = subscriptions.decided();
+        if (decided.isDone()) {
+            subscribed(packetId, requests);
+        } else if (++awaitedSubacks > context.limits().subscriptions()) {
+            violated(Disconnect.QUOTA_EXCEEDED, "too many SUBSCRIBE packets are waiting for their queues");
         } else {
-            made.thenRun(() -> channel.eventLoop().execute(() -> subscribed(suback)));
+            decided.thenRun(() -> channel.eventLoop().execute(() -> {
+                awaitedSubacks--;
+                subscribed(packetId, requests);
+            }));
         }
     }
 
-    private void subscribed(MqttMessage suback) {
+    private void subscribed(int packetId, List<ClientSubscriptions.Request> requests) {
         if (!over) {
-            respond(suback);
+            respond(subscriptions.suback(packetId, requests));
         }
         if (!over) {
             session.subscribed(subscriptions.kept());

@@ -3,6 +3,8 @@ package dev.mqttdq.listener;
 import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.dispatch.QueueTopic;
+import dev.mqttdq.queues.registry.QueueRefusedException;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.mqtt.MqttFixedHeader;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
@@ -20,8 +22,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The subscriptions of one client, by the topic of the SUBSCRIBE. Confined to the event loop of its connection. */
@@ -40,6 +44,7 @@ final class ClientSubscriptions {
     private final DeliveryWindow window;
     private final ListenerContext context;
     private final Map<String, QueueSubscription> subscriptions = new LinkedHashMap<>();
+    private CompletableFuture<?> decided = CompletableFuture.completedFuture(null);
 
     ClientSubscriptions(Session session, ConnectRequest connect, DeliveryWindow window, ListenerContext context) {
         this.session = session;
@@ -50,36 +55,44 @@ final class ClientSubscriptions {
         maxReasonBytes = connect.wantsReasons() ? connect.maximumPacketSize() - SUBACK_BYTES : 0;
     }
 
-    private enum Rejection {
-        NO_QUEUE(
+    /** Why a subscription is refused, and what the operator can do. */
+    record Rejection(SubAck code, String reason, String advice) {
+        static final Rejection NO_QUEUE = new Rejection(
                 SubAck.TOPIC_FILTER_INVALID,
                 "this listener serves only message queues; subscribe to $queue/<name>",
-                "Connect this client to a broker, or store the topic in a queue"),
-        INVALID(SubAck.TOPIC_FILTER_INVALID, "invalid queue name or topic filter", "Subscribe to $queue/<name>"),
-        NOT_ALLOWED(SubAck.NOT_AUTHORIZED, "denied by the listener's ACL rules", "Allow the queue in listener.rules"),
-        TOO_MANY(SubAck.QUOTA_EXCEEDED, "too many subscriptions", "Spread them over several connections");
+                "Connect this client to a broker, or store the topic in a queue");
+        static final Rejection INVALID = new Rejection(
+                SubAck.TOPIC_FILTER_INVALID, "invalid queue name or topic filter", "Subscribe to $queue/<name>");
+        static final Rejection NOT_ALLOWED = new Rejection(
+                SubAck.NOT_AUTHORIZED, "denied by the listener's ACL rules", "Allow the queue in listener.rules");
+        static final Rejection TOO_MANY =
+                new Rejection(SubAck.QUOTA_EXCEEDED, "too many subscriptions", "Spread them over several connections");
 
-        private final SubAck code;
-        private final String reason;
-        private final String advice;
-
-        Rejection(SubAck code, String reason, String advice) {
-            this.code = code;
-            this.reason = reason;
-            this.advice = advice;
+        static Rejection notCreated(Throwable failure) {
+            String reason = "cannot create the queue: " + failure.getMessage();
+            if (failure instanceof QueueRefusedException refusal
+                    && refusal.kind() == QueueRefusedException.Kind.MAX_QUEUE_COUNT_REACHED) {
+                return new Rejection(
+                        SubAck.QUOTA_EXCEEDED, reason, "Raise that limit, or use one queue with group_levels");
+            }
+            return new Rejection(
+                    SubAck.UNSPECIFIED_ERROR,
+                    reason,
+                    "Check the queue's status and the log; the client has to subscribe again");
         }
     }
 
+    /** One topic of a SUBSCRIBE. Its outcome is null if it is granted. */
+    record Request(String topic, CompletableFuture<@Nullable Rejection> outcome) {}
+
     /**
-     * Grants the allowed subscriptions. Call {@link #makeMissing} next, and {@link #attachNew} once the SUBACK is sent.
-     * The requested QoS and Retain Handling are ignored.
+     * Adds the allowed subscriptions, and auto-creates their queues. Once all are {@link #decided}, send the
+     * {@link #suback} and call {@link #attachNew}. The requested QoS and Retain Handling are ignored.
      *
      * @param identifier the Subscription Identifier; 0 if there is none
-     * @return the SUBACK, with the reason for the first rejection if the client requested problem information
      */
-    MqttMessage subscribe(int packetId, List<MqttTopicSubscription> topics, int identifier) {
-        List<Integer> codes = new ArrayList<>();
-        String reason = null;
+    List<Request> subscribe(List<MqttTopicSubscription> topics, int identifier) {
+        List<Request> requests = new ArrayList<>();
         for (MqttTopicSubscription asked : topics) {
             String topic = asked.topicFilter();
             Rejection rejection = subscribe(
@@ -88,8 +101,30 @@ final class ClientSubscriptions {
                             identifier,
                             asked.option().isRetainAsPublished(),
                             asked.option().isNoLocal()));
+            requests.add(new Request(
+                    topic, rejection == null ? createIfMissing(topic) : CompletableFuture.completedFuture(rejection)));
+        }
+        decided = CompletableFuture.allOf(
+                Stream.concat(Stream.of(decided), requests.stream().map(Request::outcome))
+                        .toArray(CompletableFuture<?>[]::new));
+        return requests;
+    }
+
+    /** Completes when all requests so far have an outcome. */
+    CompletableFuture<?> decided() {
+        return decided;
+    }
+
+    /** Removes the rejected subscriptions. The SUBACK has the first reason, if the client wants problem information. */
+    MqttMessage suback(int packetId, List<Request> requests) {
+        List<Integer> codes = new ArrayList<>();
+        String reason = null;
+        for (Request request : requests) {
+            String topic = request.topic();
+            Rejection rejection = request.outcome().join();
             SubAck code = SubAck.GRANTED_QOS_1;
             if (rejection != null) {
+                Optional.ofNullable(subscriptions.remove(topic)).ifPresent(QueueSubscription::end);
                 context.reports().refusedSubscription(client, topic, rejection.reason);
                 if (!isLockedOut(topic)) {
                     context.clients().refusedSubscription(client.toString(), topic, rejection.reason, rejection.advice);
@@ -102,7 +137,7 @@ final class ClientSubscriptions {
             codes.add(Byte.toUnsignedInt(code.byteValue()));
         }
         MqttProperties properties = new MqttProperties();
-        if (reason != null && codes.size() + reason.length() <= maxReasonBytes) {
+        if (reason != null && codes.size() + ByteBufUtil.utf8Bytes(reason) <= maxReasonBytes) {
             properties.add(new StringProperty(MqttProperties.REASON_STRING, reason));
         }
         return new MqttSubAckMessage(
@@ -131,14 +166,15 @@ final class ClientSubscriptions {
         return null;
     }
 
-    /** Auto-creates the queues of new subscriptions, if allowed. Completes when they receive published messages. */
-    CompletableFuture<?> makeMissing() {
-        return CompletableFuture.allOf(subscriptions.values().stream()
-                .filter(subscription -> !subscription.isAttached())
-                .map(QueueSubscription::topic)
-                .filter(this::mayCreate)
-                .map(context.subscriptions()::make)
-                .toArray(CompletableFuture<?>[]::new));
+    private CompletableFuture<@Nullable Rejection> createIfMissing(String asked) {
+        QueueTopic topic = Objects.requireNonNull(subscriptions.get(asked)).topic();
+        if (!mayCreate(topic)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return context.subscriptions()
+                .make(topic)
+                .<@Nullable Rejection>handle(
+                        (created, failure) -> failure == null ? null : Rejection.notCreated(failure));
     }
 
     /** Attaches the new subscriptions; their first messages may arrive immediately. */

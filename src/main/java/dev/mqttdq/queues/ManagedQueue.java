@@ -128,7 +128,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         return running == null || running.mayHaveDeadLetters();
     }
 
-    /** Completes when the queue has subscribed, does not run, or the timeout passes. */
+    /** Yields true when the queue has subscribed, and another value if it does not run or the timeout passes. */
     CompletableFuture<?> subscribed() {
         if (ownership().isShared()) {
             return context.instances().make(definition.settings());
@@ -136,7 +136,8 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         MessageQueue running = running();
         return running == null
                 ? CompletableFuture.completedFuture(null)
-                : context.network().completeAfter(SUBSCRIBE_TIMEOUT, running.subscribed());
+                : context.network()
+                        .completeAfter(SUBSCRIBE_TIMEOUT, running.subscribed().thenApply(done -> true));
     }
 
     QueueDefinition definition() {

@@ -3,12 +3,15 @@ package dev.mqttdq.queues;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.queues.dispatch.QueueTopic;
-import dev.mqttdq.queues.placement.Instances.Owner;
+import dev.mqttdq.queues.placement.Instances.Existence;
 import dev.mqttdq.queues.registry.QueueRefusedException;
-import dev.mqttdq.store.StorageException;
+import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
@@ -19,12 +22,18 @@ final class QueueAutoCreator {
 
     private static final Logger log = LoggerFactory.getLogger(QueueAutoCreator.class);
 
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+
     private final QueueContext context;
     private final QueueLifecycle queues;
     private final QueueDefinitions definitions;
     private final Executor managerThread;
     private final RepeatedWarning failures;
-    private final Map<String, CompletableFuture<?>> pending = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<Void>> pending = new ConcurrentHashMap<>();
+
+    /** Queues that were created, but whose source has not confirmed them. Their existence justifies no SUBACK. */
+    private final Set<String> unconfirmed = ConcurrentHashMap.newKeySet();
 
     QueueAutoCreator(
             QueueContext context, QueueLifecycle queues, QueueDefinitions definitions, Executor managerThread) {
@@ -36,51 +45,142 @@ final class QueueAutoCreator {
     }
 
     /**
-     * Completes when the queue has subscribed at the local broker, is not to be created, or creation has failed or
-     * timed out.
+     * Completes when the queue receives messages, or is not to be created. Fails with a {@link QueueRefusedException},
+     * whose message is meant for the client.
      */
     CompletableFuture<?> createIfMissing(QueueTopic topic) {
         String name = topic.name();
         MessageQueueSettings settings = topic.filter() == null || topic.shared()
                 ? null
                 : context.registry().options().autoCreate().settings(name, topic.filter());
-        if (settings == null || exists(name) && !pending.containsKey(name)) {
+        if (settings == null || isEstablished(name)) {
             return CompletableFuture.completedFuture(null);
         }
-        CompletableFuture<Void> created = new CompletableFuture<>();
-        CompletableFuture<?> present = pending.putIfAbsent(name, created);
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        CompletableFuture<?> present = pending.putIfAbsent(name, result);
         if (present != null) {
             return present;
         }
-        if (context.instances().ownerOf(name) == Owner.THIS) {
-            managerThread.execute(() -> createHere(settings).thenRun(() -> created.complete(null)));
-        } else {
-            var unused = context.instances().make(settings).thenRun(() -> created.complete(null));
+        CompletableFuture<Void> timeout = after(TIMEOUT);
+        timeout.thenRun(() -> fail(
+                name,
+                result,
+                new QueueRefusedException(
+                        Kind.NOT_READY,
+                        "its source or owner has not confirmed it within " + TIMEOUT.toSeconds() + " s")));
+        result.whenComplete((done, failure) -> timeout.cancel(false));
+        attempt(settings, result);
+        return result;
+    }
+
+    private boolean isEstablished(String name) {
+        return context.registry().serving(name).isPresent()
+                && !pending.containsKey(name)
+                && !unconfirmed.contains(name);
+    }
+
+    private void attempt(MessageQueueSettings settings, CompletableFuture<Void> result) {
+        if (result.isDone()) {
+            return;
         }
-        return context.network()
-                .completeAfter(ManagedQueue.SUBSCRIBE_TIMEOUT.multipliedBy(2), created)
-                .whenComplete((done, failure) -> pending.remove(name, created));
-    }
-
-    private boolean exists(String name) {
-        return queues.all().values().stream()
-                .map(queue -> queue.definition().settings())
-                .anyMatch(queue -> name.equals(queue.name()) || name.equals(queue.renamedFrom()));
-    }
-
-    private CompletableFuture<?> createHere(MessageQueueSettings settings) {
-        try {
-            if (!queues.all().containsKey(settings.name())) {
-                definitions.create(settings);
+        String name = settings.name();
+        create(settings).whenComplete((subscribed, failure) -> {
+            if (failure != null) {
+                fail(name, result, refusal(name, failure));
+            } else if (subscribed) {
+                unconfirmed.remove(name);
+                pending.remove(name, result);
+                result.complete(null);
+            } else {
+                after(RETRY_DELAY).thenRun(() -> attempt(settings, result));
             }
-            return Objects.requireNonNull(queues.all().get(settings.name())).subscribed();
-        } catch (QueueRefusedException | StorageException e) {
-            failures.warn(suppressed -> log.warn(
-                    "Queue {}: auto-creation failed: {}{}",
-                    settings.name(),
-                    e.getMessage(),
-                    RepeatedWarning.suppressed(suppressed)));
-            return CompletableFuture.completedFuture(null);
+        });
+    }
+
+    private CompletableFuture<Void> after(Duration delay) {
+        return context.network().completeAfter(delay, new CompletableFuture<>());
+    }
+
+    private void fail(String name, CompletableFuture<Void> result, QueueRefusedException refusal) {
+        pending.remove(name, result);
+        result.completeExceptionally(refusal);
+    }
+
+    /** Yields whether the queue receives messages. */
+    private CompletableFuture<Boolean> create(MessageQueueSettings settings) {
+        return switch (context.instances().ownerOf(settings.name())) {
+            case THIS -> createHere(settings);
+            case ANOTHER -> context.instances().shareStorage() ? subscribed(settings.name()) : createAtOwner(settings);
+            case UNKNOWN -> CompletableFuture.completedFuture(false);
+        };
+    }
+
+    private CompletableFuture<Boolean> createHere(MessageQueueSettings settings) {
+        String name = settings.name();
+        if (context.registry().serving(name).isPresent()) {
+            return subscribed(name);
         }
+        unconfirmed.add(name);
+        CompletableFuture<Void> created = definitions.requestCreation(settings);
+        managerThread.execute(definitions::createRequested);
+        return created.exceptionallyCompose(failure -> {
+                    if (failure instanceof QueueRefusedException refusal && refusal.kind() == Kind.ALREADY_EXISTS) {
+                        return CompletableFuture.completedFuture(null);
+                    }
+                    unconfirmed.remove(name);
+                    return CompletableFuture.failedFuture(failure);
+                })
+                .thenCompose(done -> subscribed(name));
+    }
+
+    private CompletableFuture<Boolean> subscribed(String name) {
+        return context.registry()
+                .serving(name)
+                .map(definition -> queues.all().get(definition.name()))
+                .map(queue -> queue.subscribed().thenApply(Boolean.TRUE::equals))
+                .orElseGet(() -> CompletableFuture.completedFuture(false));
+    }
+
+    /** An established queue is granted even while its source is unreachable, so that its backlog can be consumed. */
+    private CompletableFuture<Boolean> createAtOwner(MessageQueueSettings settings) {
+        String name = settings.name();
+        return context.instances().existence(name).thenCompose(before -> {
+            if (before == Existence.UNKNOWN) {
+                return CompletableFuture.completedFuture(false);
+            }
+            if (before == Existence.PRESENT && !unconfirmed.contains(name)) {
+                return CompletableFuture.completedFuture(true);
+            }
+            unconfirmed.add(name);
+            return context.instances()
+                    .make(settings)
+                    .thenCompose(
+                            subscribed -> subscribed ? CompletableFuture.completedFuture(true) : failIfMissing(name));
+        });
+    }
+
+    private CompletableFuture<Boolean> failIfMissing(String name) {
+        return context.instances().existence(name).thenApply(existence -> {
+            if (existence == Existence.MISSING) {
+                unconfirmed.remove(name);
+                throw new QueueRefusedException(
+                        Kind.BAD_REQUEST, "its owner refused it; the service's log has the cause");
+            }
+            return false;
+        });
+    }
+
+    /** The text of any other failure may contain paths and addresses, so only the log gets it. */
+    private QueueRefusedException refusal(String name, Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? Objects.requireNonNull(failure.getCause()) : failure;
+        if (cause instanceof QueueRefusedException refusal) {
+            return refusal;
+        }
+        failures.warn(suppressed -> log.warn(
+                "Queue {}: auto-creation failed: {}{}",
+                name,
+                cause.getMessage(),
+                RepeatedWarning.suppressed(suppressed)));
+        return new QueueRefusedException(Kind.NOT_READY, "it cannot be stored; the service's log has the cause");
     }
 }

@@ -3,11 +3,19 @@ package dev.mqttdq.queues;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.config.validation.CapacityRules;
 import dev.mqttdq.config.validation.SourceRules;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Applies changes of queue definitions to the registry and to the running queues. Confined to the manager's thread.
@@ -20,6 +28,10 @@ final class QueueDefinitions {
     private final QueueStores stores;
     private final QueueLifecycle queues;
     private final Supplier<Configuration> configurations;
+
+    private final Queue<Creation> requested = new ConcurrentLinkedQueue<>();
+
+    private record Creation(MessageQueueSettings settings, CompletableFuture<Void> result) {}
 
     QueueDefinitions(QueueContext context, QueueLifecycle queues, Supplier<Configuration> configurations) {
         this.configurations = configurations;
@@ -61,11 +73,50 @@ final class QueueDefinitions {
         return toListener ? settings.withSource(BrokerSettings.LISTENER) : settings;
     }
 
-    void create(MessageQueueSettings requested) {
-        MessageQueueSettings settings = withDefaultSource(requested);
-        requireValidSource(settings);
-        registry.atomically(() -> apply(registry.create(settings)));
-        queues.reconcile();
+    /** Adds a queue to the next {@link #createRequested}. Any thread may call it. */
+    CompletableFuture<Void> requestCreation(MessageQueueSettings settings) {
+        Creation creation = new Creation(settings, new CompletableFuture<>());
+        requested.add(creation);
+        return creation.result();
+    }
+
+    /** Creates all requested queues with one registry write and one reconciliation, because both visit every queue. */
+    void createRequested() {
+        List<Creation> batch = Stream.generate(requested::poll)
+                .takeWhile(Objects::nonNull)
+                .filter(creation -> !creation.result().isCancelled())
+                .toList();
+        if (batch.isEmpty()) {
+            return;
+        }
+        try {
+            List<QueueDefinition> added = new ArrayList<>();
+            registry.atomically(() -> {
+                added.clear();
+                added.addAll(registry.createAll(additions -> batch.forEach(creation -> admit(creation, additions))));
+            });
+            if (!added.isEmpty()) {
+                added.forEach(this::apply);
+                queues.reconcile();
+            }
+            batch.forEach(creation -> creation.result().complete(null));
+        } catch (RuntimeException e) {
+            batch.forEach(creation -> creation.result().completeExceptionally(e));
+        }
+    }
+
+    /** A refusal concerns only its own request. */
+    private void admit(Creation creation, QueueRegistry.Additions additions) {
+        if (creation.result().isDone()) {
+            return;
+        }
+        try {
+            MessageQueueSettings settings = withDefaultSource(creation.settings());
+            requireValidSource(settings);
+            additions.add(settings, count -> CapacityRules.queueProblem(configurations.get(), count));
+        } catch (QueueRefusedException e) {
+            creation.result().completeExceptionally(e);
+        }
     }
 
     void rename(String name, String to) {

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -214,7 +215,16 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public QueueView create(MessageQueueSettings settings) {
-        change(() -> definitions.create(settings));
+        CompletableFuture<Void> created = definitions.requestCreation(settings);
+        try {
+            change(definitions::createRequested);
+            created.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        } finally {
+            // A request that was answered with "not ready" must not join a later batch.
+            created.cancel(false);
+        }
         return awaitSubscribed(settings.name());
     }
 

@@ -3,6 +3,7 @@ package dev.mqttdq.listener;
 import static dev.mqttdq.listener.ListenerFixture.allow;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttProperties;
@@ -126,6 +127,30 @@ class SubscribeIT {
             made.complete(null);
             client.next(MqttMessageType.SUBACK);
             fixture.queues.awaitClients("a", 1);
+        }
+    }
+
+    @Test
+    void refusesOnlyTheSubscriptionWhoseQueueCannotBeCreated() {
+        fixture.queues.made = CompletableFuture.failedFuture(
+                new QueueRefusedException(QueueRefusedException.Kind.MAX_QUEUE_COUNT_REACHED, "limit"));
+        fixture.change(settings -> ListenerFixture.withRules(settings, allow("$queue/#"), allow("public/#")));
+        try (WireClient client = WireClient.mqtt5(fixture.port(), "c");
+                WireClient old = WireClient.mqtt3(fixture.port(), "old")) {
+            MqttSubAckMessage suback = client.subscribe("$queue/a/public/x", "$queue/b");
+
+            assertThat(suback.payload().reasonCodes()).containsExactly(0x97, 1);
+            assertThat(reasonOf(suback)).isEqualTo("cannot create the queue: limit");
+            assertThat(old.subscribe("$queue/a/public/x").payload().reasonCodes())
+                    .containsExactly(0x80);
+            fixture.queues.awaitClients("b", 1);
+            assertThat(fixture.queues.clients("a")).isEmpty();
+            assertThat(fixture.routing
+                            .sources()
+                            .problems()
+                            .recent(System.nanoTime())
+                            .toString())
+                    .contains("cannot create the queue: limit", "group_levels");
         }
     }
 

@@ -234,6 +234,20 @@ public final class QueuePeers extends RemoteQueues {
                 });
     }
 
+    @Override
+    public CompletableFuture<Existence> existence(String queue) {
+        return describe(queue)
+                .thenApply(answer -> switch (answer.status()) {
+                    case 200 -> Existence.PRESENT;
+                    case 404 -> Existence.MISSING;
+                    default -> Existence.UNKNOWN;
+                })
+                .exceptionally(failure -> {
+                    notMade(queue, PeerException.deepest(failure));
+                    return Existence.UNKNOWN;
+                });
+    }
+
     private boolean isSubscribed(String queue, Answer answer) {
         if (answer.status() != 200) {
             notMade(queue, new String(answer.body(), StandardCharsets.UTF_8));

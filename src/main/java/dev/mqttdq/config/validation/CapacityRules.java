@@ -1,20 +1,77 @@
 package dev.mqttdq.config.validation;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.MemoryBudget;
+import java.lang.management.ManagementFactory;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Rejects a configuration that would exhaust the heap or a shared in-flight window, before it stalls the bridges that
  * already run.
  */
-final class CapacityRules {
+public final class CapacityRules {
 
     /** A partition holds several files open, and a connection a socket: no heap makes more of them work. */
     private static final long MAX_OBJECTS = 65_535;
 
+    /** The live heap of a queue with its broker session and metrics, and its share of one scrape. */
+    private static final long QUEUE_BYTES = 64 << 10;
+
+    /** A lower bound, so that no declaration that can run is refused. */
+    private static final long DECLARED_QUEUE_BYTES = 32 << 10;
+
+    /** Its lock, its journal, its broker session and one consumer. */
+    private static final long QUEUE_DESCRIPTORS = 4;
+
+    /** For the JVM, the HTTP ports and open segments. */
+    private static final long RESERVED_DESCRIPTORS = 256;
+
+    private static final String USE_GROUPS = "serve many devices from one queue with group_levels";
+
     private CapacityRules() {}
+
+    /** Why this process cannot hold this many queues beside its bridges; empty if it can. */
+    public static Optional<String> queueProblem(Configuration configuration, int queues) {
+        long descriptors = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+                ? unix.getMaxFileDescriptorCount()
+                : -1;
+        return queueProblem(configuration, queues, MemoryBudget.OF_PROCESS, descriptors);
+    }
+
+    /** @param descriptorLimit negative if there is none */
+    static Optional<String> queueProblem(
+            Configuration configuration, int queues, MemoryBudget budget, long descriptorLimit) {
+        long partitions = enabledBridges(configuration)
+                .mapToLong(BridgeSettings::bufferPoolSize)
+                .sum();
+        long connections = enabledBridges(configuration)
+                .mapToLong(bridge -> bridge.poolSize() + 1L)
+                .sum();
+        long descriptors = RESERVED_DESCRIPTORS + 2 * partitions + connections + queues * QUEUE_DESCRIPTORS;
+        if (descriptorLimit >= 0 && descriptors > descriptorLimit) {
+            return Optional.of("%d queues need %d file descriptors, but the limit is %d; raise it, or %s"
+                    .formatted(queues, descriptors, descriptorLimit, USE_GROUPS));
+        }
+        return heapProblem(queues, QUEUE_BYTES, MemoryBudget.requiredHeap(partitions, connections), budget);
+    }
+
+    private static Optional<String> heapProblem(int queues, long bytesEach, long otherBytes, MemoryBudget budget) {
+        // A quarter of the heap is for message buffers.
+        long required = otherBytes + queues * bytesEach * 4 / 3;
+        if (queues == 0 || required <= budget.heapBytes()) {
+            return Optional.empty();
+        }
+        return Optional.of("%d queues need a heap of at least %d MB, but it has %d MB; raise -Xmx, or %s"
+                .formatted(queues, (required >> 20) + 1, budget.heapBytes() >> 20, USE_GROUPS));
+    }
+
+    private static Stream<BridgeSettings> enabledBridges(Configuration configuration) {
+        return configuration.bridges().values().stream().filter(BridgeSettings::enable);
+    }
 
     static void check(Configuration configuration, MemoryBudget budget, Findings findings) {
         long partitions = configuration.queues().declared().size();
@@ -29,7 +86,14 @@ final class CapacityRules {
         long required = MemoryBudget.requiredHeap(partitions, connections);
         String load = partitions + " partitions and " + connections + " connections";
         String remedy = "; lower buffer_pool_size or pool_size";
-        if (required > budget.heapBytes()) {
+        Optional<String> tooManyQueues = heapProblem(
+                configuration.queues().declared().size(),
+                DECLARED_QUEUE_BYTES,
+                MemoryBudget.requiredHeap(0, 0),
+                budget);
+        if (tooManyQueues.isPresent()) {
+            findings.refuse("queues.declare", tooManyQueues.get());
+        } else if (required > budget.heapBytes()) {
             findings.refuse(
                     "bridges",
                     load + " need a heap of at least " + ((required >> 20) + 1) + " MB, but it has "

@@ -13,7 +13,8 @@ public interface QueueSubscriptions {
      * Creates the queue that a subscription names, if it is missing and auto-create is on.
      *
      * @param topic has a filter that the ACL allows the client to subscribe to
-     * @return completes when the queue has subscribed or after a timeout, and at once if nothing is created
+     * @return completes when the queue has subscribed, and at once if nothing is to be created; fails with a
+     *     {@code QueueRefusedException} if the creation is refused or times out
      */
     CompletableFuture<?> make(QueueTopic topic);
 

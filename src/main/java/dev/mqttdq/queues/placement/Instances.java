@@ -76,6 +76,19 @@ public interface Instances {
     /** Registers a non-blocking listener for changes of these answers. */
     void whenChanged(Runnable task);
 
+    /** What the owner says about a queue. */
+    enum Existence {
+        PRESENT,
+        MISSING,
+        /** The owner did not answer. */
+        UNKNOWN
+    }
+
+    /** Asks an owner that has a registry of its own whether it has a queue. Never fails. */
+    default CompletableFuture<Existence> existence(String queue) {
+        return CompletableFuture.completedFuture(Existence.UNKNOWN);
+    }
+
     /** Asks the owner to create a queue if it is missing. Yields whether it exists and is subscribed. */
     CompletableFuture<Boolean> make(MessageQueueSettings settings);
 

@@ -16,6 +16,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -137,7 +139,43 @@ public final class QueueRegistry {
     }
 
     public QueueDefinition create(MessageQueueSettings settings) {
-        Map<String, QueueDefinition> queues = content.queues();
+        return createAll(additions -> additions.add(settings, count -> Optional.empty()))
+                .get(0);
+    }
+
+    /** Collects the queues of one {@link #createAll}. */
+    public interface Additions {
+        /**
+         * @param capacity why the process cannot hold a number of queues; empty if it can
+         * @throws QueueRefusedException if this queue is not allowed, which does not affect the others
+         */
+        void add(MessageQueueSettings settings, IntFunction<Optional<String>> capacity);
+    }
+
+    /** Creates any number of queues with one write. */
+    public List<QueueDefinition> createAll(Consumer<Additions> requests) {
+        SortedMap<String, QueueDefinition> queues = new TreeMap<>(content.queues());
+        List<QueueDefinition> created = new ArrayList<>();
+        requests.accept((settings, capacity) -> {
+            requireCreatable(settings, queues);
+            capacity.apply(queues.size() + 1).ifPresent(problem -> {
+                throw new QueueRefusedException(Kind.MAX_QUEUE_COUNT_REACHED, "Queue limit reached: " + problem);
+            });
+            QueueDefinition queue = new QueueDefinition(settings, ids.get(), false);
+            queues.put(queue.name(), queue);
+            created.add(queue);
+        });
+        if (!created.isEmpty()) {
+            save(new Content(queues, content.options()));
+        }
+        created.forEach(queue -> log.info(
+                "Queue {}: created with topic filter {}",
+                queue.name(),
+                queue.settings().topicFilter().value()));
+        return created;
+    }
+
+    private void requireCreatable(MessageQueueSettings settings, Map<String, QueueDefinition> queues) {
         require(options().enable() != Switch.OFF, Kind.NOT_ENABLED, "Not enabled");
         require(!queues.containsKey(settings.name()), Kind.ALREADY_EXISTS, "Message queue already exists");
         require(
@@ -150,13 +188,6 @@ public final class QueueRegistry {
                 former == null || !queues.containsKey(former),
                 Kind.BAD_REQUEST,
                 "renamed_from: message queue '%s' exists; rename it instead".formatted(former));
-        QueueDefinition created = new QueueDefinition(settings, ids.get(), false);
-        save(created);
-        log.info(
-                "Queue {}: created with topic filter {}",
-                created.name(),
-                settings.topicFilter().value());
-        return created;
     }
 
     private static void require(boolean condition, Kind otherwise, String why) {
@@ -365,7 +396,9 @@ public final class QueueRegistry {
      * be found again.
      */
     public boolean isOnDisk(QueueDefinition queue) {
-        return onDisk.queues().values().stream().anyMatch(known -> known.id().equals(queue.id()));
+        return queue.equals(onDisk.queues().get(queue.name()))
+                || onDisk.queues().values().stream()
+                        .anyMatch(known -> known.id().equals(queue.id()));
     }
 
     private void save(QueueDefinition queue) {

@@ -2,11 +2,27 @@ package dev.mqttdq.config.validation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.config.value.MemoryBudget;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CapacityRulesTest {
+
+    @Test
+    void refusesAQueueThatTheHeapOrTheDescriptorLimitCannotHold() {
+        Configuration empty = ConfigurationSources.hocon("").configuration();
+        MemoryBudget heap = new MemoryBudget(256 << 20);
+
+        assertThat(CapacityRules.queueProblem(empty, 2_000, heap, 65_536)).isEmpty();
+        assertThat(CapacityRules.queueProblem(empty, 100, heap, 1_024)).isEmpty();
+        assertThat(CapacityRules.queueProblem(empty, 3_000, heap, -1).orElseThrow())
+                .contains("but it has 256 MB", "group_levels");
+        assertThat(CapacityRules.queueProblem(empty, 300, heap, 1_024).orElseThrow())
+                .contains("the limit is 1024", "group_levels");
+    }
 
     @ParameterizedTest
     @CsvSource({"100000, 100000 partitions and 5 connections", "100000000, need a heap of at least 2083366 MB"})
