@@ -9,6 +9,9 @@ public final class LimitDrops {
     /** How long the status shows any loss after it was noticed. */
     public static final Duration SHOWN = Duration.ofMinutes(5);
 
+    /** A loss has ended once no further one was noticed for this long. */
+    public static final Duration ONGOING = Duration.ofSeconds(15);
+
     private final QueueCounters counters;
     private long seen;
     private @Nullable Long noticedAtNanos;
@@ -25,5 +28,10 @@ public final class LimitDrops {
         }
         seen = dropped;
         return noticedAtNanos != null && nowNanos - noticedAtNanos < SHOWN.toNanos();
+    }
+
+    /** Whether the loss that {@link #hasRecentLoss} has reported continues. */
+    public synchronized boolean isOngoing(long nowNanos) {
+        return noticedAtNanos != null && nowNanos - noticedAtNanos < ONGOING.toNanos();
     }
 }

@@ -109,6 +109,11 @@ public final class DeadLetters {
         return drops.hasRecentLoss(false, nowNanos);
     }
 
+    /** Like {@link #isDropping}, but false once the loss has ended. */
+    public boolean isStillDropping(long nowNanos) {
+        return isDropping(nowNanos) && drops.isOngoing(nowNanos);
+    }
+
     public long count() {
         PartitionQueue open = opened();
         return open == null ? 0 : open.snapshot().messages();

@@ -1,30 +1,38 @@
 package dev.mqttdq.store.engine;
 
 import dev.mqttdq.store.StorageException;
+import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Which offsets of a partition are settled: all below a low-water mark, and ranges above it. The mark never passes an
- * unsettled offset. Not thread-safe.
+ * unsettled offset. A range of any length takes at most about 4 bytes, and dense ones 2 bits per offset. Not
+ * thread-safe.
  *
  * <pre>
- *  1  layout version, 1
+ *  1  layout version, 1 or 2
  *  8  low-water mark
- *  4  number of ranges, each: first offset (8), offset after the last (8)
+ *  n  version 1: number of ranges (4), each: first offset (8), offset after the last (8)
+ *     version 2: the first offsets, and then the offsets after the last, each as an {@link OffsetBitmap}
  * </pre>
  */
 public final class SettledOffsets {
 
-    private static final byte VERSION = 1;
-    private static final int HEADER_BYTES = 13;
+    private static final byte LIST_VERSION = 1;
+    private static final byte BITMAP_VERSION = 2;
+
+    /** Up to this many ranges are written as a list, which earlier releases can read during a rolling upgrade. */
+    private static final int MAX_LISTED = 16_384;
+
+    private static final int HEADER_BYTES = 9;
     private static final int RANGE_BYTES = 16;
 
     private long low;
-    /** First offset to the offset after the last; not adjacent, and above {@link #low}. */
-    private final TreeMap<Long, Long> ranges = new TreeMap<>();
+    /** The first offset of each range. The ranges are not adjacent, and above {@link #low}. */
+    private final OffsetBitmap starts = new OffsetBitmap();
+    /** The offset after each range. */
+    private final OffsetBitmap ends = new OffsetBitmap();
 
     public SettledOffsets(long low) {
         this.low = low;
@@ -44,14 +52,13 @@ public final class SettledOffsets {
         if (offset < low) {
             return low;
         }
-        Map.Entry<Long, Long> range = ranges.floorEntry(offset);
-        return range == null || range.getValue() <= offset ? offset : range.getValue();
+        long end = ends.higher(offset);
+        return end < starts.higher(offset) ? end : offset;
     }
 
     /** The lowest settled offset above this one; {@link Long#MAX_VALUE} if there is none. */
     public long nextSettled(long offset) {
-        Long range = ranges.higherKey(offset);
-        return range == null ? Long.MAX_VALUE : range;
+        return starts.higher(offset);
     }
 
     /** How many of {@code [from, to)} are settled. */
@@ -78,45 +85,58 @@ public final class SettledOffsets {
 
     public void addAll(SettledOffsets other) {
         add(0, other.low);
-        other.ranges.forEach(this::add);
+        for (long start = other.nextSettled(0); start != OffsetBitmap.NONE; start = other.nextSettled(start)) {
+            add(start, other.ends.higher(start));
+        }
     }
 
     private void merge(long from, long to) {
-        long start = from;
-        long end = to;
-        Map.Entry<Long, Long> before = ranges.floorEntry(from);
-        if (before != null && before.getValue() >= from) {
-            start = before.getKey();
-            end = Math.max(end, before.getValue());
-        }
-        for (Map.Entry<Long, Long> next = ranges.ceilingEntry(start);
-                next != null && next.getKey() <= end;
-                next = ranges.ceilingEntry(start)) {
-            end = Math.max(end, next.getValue());
-            ranges.remove(next.getKey());
-        }
-        if (start <= low) {
+        boolean extendsRange = contains(from - 1);
+        long end = next(to);
+        starts.remove(from, end);
+        ends.remove(from, end);
+        if (from == low) {
+            ends.remove(end, end + 1);
             low = end;
-        } else {
-            ranges.put(start, end);
+            return;
         }
+        if (!extendsRange) {
+            starts.add(from);
+        }
+        ends.add(end);
     }
 
     /** The number of runs of unsettled offsets that are followed by settled ones. */
     public int gaps() {
-        return ranges.size();
+        return starts.size();
     }
 
     /** The length of the result of {@link #encode}. */
     public int encodedBytes() {
-        return HEADER_BYTES + ranges.size() * RANGE_BYTES;
+        if (gaps() > MAX_LISTED) {
+            return HEADER_BYTES + starts.encodedBytes() + ends.encodedBytes();
+        }
+        return HEADER_BYTES + Integer.BYTES + gaps() * RANGE_BYTES;
     }
 
     public byte[] encode() {
         ByteBuffer target = ByteBuffer.allocate(encodedBytes());
-        target.put(VERSION).putLong(low).putInt(ranges.size());
-        ranges.forEach((start, end) -> target.putLong(start).putLong(end));
+        encode(target);
         return target.array();
+    }
+
+    /** Writes {@link #encodedBytes} bytes. */
+    public void encode(ByteBuffer target) {
+        if (gaps() > MAX_LISTED) {
+            target.put(BITMAP_VERSION).putLong(low);
+            starts.encode(target);
+            ends.encode(target);
+            return;
+        }
+        target.put(LIST_VERSION).putLong(low).putInt(gaps());
+        for (long start = nextSettled(low); start != OffsetBitmap.NONE; start = nextSettled(start)) {
+            target.putLong(start).putLong(ends.higher(start));
+        }
     }
 
     /**
@@ -126,15 +146,20 @@ public final class SettledOffsets {
         ByteBuffer source = ByteBuffer.wrap(encoded);
         try {
             byte version = source.get();
-            if (version != VERSION) {
-                throw StorageException.newer("a checkpoint of format " + version, VERSION);
+            if (version != LIST_VERSION && version != BITMAP_VERSION) {
+                throw StorageException.newer("a checkpoint of format " + version, BITMAP_VERSION);
             }
             SettledOffsets settled = new SettledOffsets(source.getLong());
+            if (version == BITMAP_VERSION) {
+                settled.starts.decode(source);
+                settled.ends.decode(source);
+                return settled;
+            }
             for (int left = source.getInt(); left > 0; left--) {
                 settled.add(source.getLong(), source.getLong());
             }
             return settled;
-        } catch (BufferUnderflowException e) {
+        } catch (BufferUnderflowException | IOException e) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT, "the checkpoint is truncated at " + encoded.length + " bytes", e);
         }

@@ -4,11 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.store.StorageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Random;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SettledOffsetsTest {
@@ -80,5 +86,55 @@ class SettledOffsetsTest {
 
         assertThatThrownBy(() -> SettledOffsets.decode(Arrays.copyOf(encoded, 5)))
                 .isInstanceOf(StorageException.class);
+    }
+
+    @Test
+    void countsGapsAndFindsRangesAcrossChunksOfTheBitmap() {
+        Random random = new Random(1);
+        long base = (1L << 32) - 500;
+        SettledOffsets settled = new SettledOffsets(0);
+        BitSet model = new BitSet();
+        for (int step = 0; step < 500; step++) {
+            int from = 1 + random.nextInt(1_000);
+            int to = from + 1 + random.nextInt(8);
+            model.set(from, to);
+            settled.add(base + from, base + to);
+            int probe = random.nextInt(1_000);
+            assertThat(settled.next(base + probe)).isEqualTo(base + model.nextClearBit(probe));
+            assertThat(settled.gaps())
+                    .isEqualTo(model.stream().filter(bit -> !model.get(bit - 1)).count());
+        }
+        settled.add(1, 1L << 60);
+        assertThat(settled.gaps()).isOne();
+    }
+
+    @Test
+    @Tag("slow")
+    void fiveMillionGapsTakeLittleSpace() {
+        byte[] encoded = everySecond(0, 5_000_000).encode();
+
+        assertThat(encoded.length).isLessThan(3 << 20);
+        assertThat(SettledOffsets.decode(encoded).count(0, 10_000_000)).isEqualTo(5_000_000);
+    }
+
+    @Test
+    void readsAndWritesVersion2() throws IOException {
+        long low = (1L << 31) - 100;
+        byte[] stored = Files.readAllBytes(Path.of("src/test/upgrade/settled-offsets-2.bin"));
+
+        SettledOffsets settled = SettledOffsets.decode(stored);
+
+        assertThat(settled.gaps()).isEqualTo(20_000);
+        assertThat(LongStream.range(low, low + 40_000))
+                .allMatch(offset -> settled.contains(offset) == (offset % 2 == 1));
+        assertThat(everySecond(low, 20_000).encode()).isEqualTo(stored);
+        assertThatThrownBy(() -> SettledOffsets.decode(Arrays.copyOf(stored, 1_000)))
+                .isInstanceOf(StorageException.class);
+    }
+
+    private static SettledOffsets everySecond(long low, int gaps) {
+        SettledOffsets settled = new SettledOffsets(low);
+        LongStream.range(0, gaps).forEach(gap -> settled.add(low + 2 * gap + 1, low + 2 * gap + 2));
+        return settled;
     }
 }

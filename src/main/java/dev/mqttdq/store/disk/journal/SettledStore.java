@@ -126,7 +126,12 @@ public final class SettledStore {
                 throw StorageException.newer(file.toString(), VERSION);
             }
             endOffset = Math.max(endOffset, source.getLong(start + HEADER_BYTES - Long.BYTES));
-            settled.addAll(SettledOffsets.decode(Arrays.copyOfRange(all, start + HEADER_BYTES, start + crcAt)));
+            SettledOffsets state = SettledOffsets.decode(Arrays.copyOfRange(all, start + HEADER_BYTES, start + crcAt));
+            if (start == 0) {
+                settled = state;
+            } else {
+                settled.addAll(state);
+            }
             start += length;
         }
         if (endOffset < 0) {
@@ -178,10 +183,10 @@ public final class SettledStore {
     }
 
     private static ByteBuffer encode(SettledOffsets settled, long endOffset) {
-        byte[] ended = settled.encode();
-        int crcAt = HEADER_BYTES + ended.length;
+        int crcAt = HEADER_BYTES + settled.encodedBytes();
         ByteBuffer all = ByteBuffer.allocate(JournalPages.roundUp(crcAt + CRC_BYTES));
-        all.putLong(MAGIC).putInt(crcAt + CRC_BYTES).putLong(endOffset).put(ended);
+        all.putLong(MAGIC).putInt(crcAt + CRC_BYTES).putLong(endOffset);
+        settled.encode(all);
         return all.putInt(Block.crc(all.array(), 0, crcAt)).rewind();
     }
 

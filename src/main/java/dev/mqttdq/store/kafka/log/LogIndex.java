@@ -242,15 +242,11 @@ final class LogIndex {
     }
 
     byte[] encode() {
-        byte[] offsets = settled.encode();
+        int settledBytes = settled.encodedBytes();
         ByteBuffer target = ByteBuffer.allocate(
-                Integer.BYTES + offsets.length + 4 * Long.BYTES + byOffset.size() * Extent.ENCODED_BYTES);
-        target.putInt(offsets.length)
-                .put(offsets)
-                .putLong(endOffset)
-                .putLong(appliedTo)
-                .putLong(position)
-                .putLong(tagScheme);
+                Integer.BYTES + settledBytes + 4 * Long.BYTES + byOffset.size() * Extent.ENCODED_BYTES);
+        settled.encode(target.putInt(settledBytes));
+        target.putLong(endOffset).putLong(appliedTo).putLong(position).putLong(tagScheme);
         byOffset.values().forEach(extent -> extent.encode(target));
         return target.array();
     }

@@ -1,0 +1,105 @@
+package dev.mqttdq.store.engine;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.TreeMap;
+import org.roaringbitmap.RoaringBitmap;
+
+/**
+ * A compressed set of offsets. The library's own 64-bit bitmaps cannot find a successor without creating an iterator.
+ * Not thread-safe.
+ *
+ * <pre>
+ *  4  number of chunks, each: offset divided by 2^31 (8), length (4), the remainders in Roaring's portable format
+ * </pre>
+ */
+final class OffsetBitmap {
+
+    static final long NONE = Long.MAX_VALUE;
+
+    private static final int CHUNK_BITS = 31;
+    private static final int CHUNK_HEADER_BYTES = Long.BYTES + Integer.BYTES;
+
+    /** No chunk is empty. */
+    private final TreeMap<Long, RoaringBitmap> chunks = new TreeMap<>();
+
+    private int size;
+
+    private static int remainder(long offset) {
+        return (int) (offset & Integer.MAX_VALUE);
+    }
+
+    int size() {
+        return size;
+    }
+
+    void add(long offset) {
+        if (chunks.computeIfAbsent(offset >> CHUNK_BITS, any -> new RoaringBitmap())
+                .checkedAdd(remainder(offset))) {
+            size++;
+        }
+    }
+
+    /** Removes those of {@code [from, to)}. */
+    void remove(long from, long to) {
+        for (long offset = ceiling(from); offset < to; offset = ceiling(offset)) {
+            RoaringBitmap chunk = chunks.floorEntry(offset >> CHUNK_BITS).getValue();
+            chunk.remove(remainder(offset));
+            size--;
+            if (chunk.isEmpty()) {
+                chunks.remove(offset >> CHUNK_BITS);
+            }
+        }
+    }
+
+    /** The lowest offset from this one on, or {@link #NONE}. */
+    long ceiling(long offset) {
+        if (size == 0) {
+            return NONE;
+        }
+        long key = offset >> CHUNK_BITS;
+        RoaringBitmap chunk = chunks.get(key);
+        long found = chunk == null ? -1 : chunk.nextValue(remainder(offset));
+        if (found >= 0) {
+            return (key << CHUNK_BITS) + found;
+        }
+        Map.Entry<Long, RoaringBitmap> next = chunks.higherEntry(key);
+        return next == null
+                ? NONE
+                : (next.getKey() << CHUNK_BITS) + next.getValue().first();
+    }
+
+    /** The lowest offset above this one, or {@link #NONE}. */
+    long higher(long offset) {
+        return offset == NONE ? NONE : ceiling(offset + 1);
+    }
+
+    int encodedBytes() {
+        return Integer.BYTES
+                + chunks.values().stream()
+                        .mapToInt(chunk -> CHUNK_HEADER_BYTES + chunk.serializedSizeInBytes())
+                        .sum();
+    }
+
+    void encode(ByteBuffer target) {
+        target.putInt(chunks.size());
+        chunks.forEach((key, chunk) -> chunk.serialize(target.putLong(key).putInt(chunk.serializedSizeInBytes())));
+    }
+
+    /** Fills an empty set. */
+    void decode(ByteBuffer source) throws IOException {
+        for (int left = source.getInt(); left > 0; left--) {
+            long key = source.getLong();
+            int length = source.getInt();
+            if (length < 0 || length > source.remaining()) {
+                throw new IOException("a bitmap is truncated");
+            }
+            RoaringBitmap chunk = new RoaringBitmap();
+            chunk.deserialize(source.slice(source.position(), length));
+            source.position(source.position() + length);
+            chunks.put(key, chunk);
+            size += chunk.getCardinality();
+        }
+    }
+}
