@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -134,6 +135,12 @@ public final class SessionStore {
     /** Protects the sessions of a former node name. Call it before any session is used. */
     public synchronized void followNodeName(ActiveConfiguration configurations) {
         owners.follow(configurations, entries.names());
+    }
+
+    /** Lets many sessions share the writes of harmless changes; see {@link StoredProperties#deferWith}. */
+    public void deferWritesWith(Executor delayed) {
+        entries.deferWith(delayed);
+        dropBaselines.deferWith(delayed);
     }
 
     public SessionOwners owners() {
